@@ -47,6 +47,29 @@ public sealed partial class EngineClient
         }
     }
 
+    /// <summary>Fills a volume or a path of a node. Returns false, and changes nothing, if it has files.</summary>
+    /// <param name="archive"><c>null</c> to only ask.</param>
+    internal async Task<bool> TryImportDataAsync(QueryString target, Stream? archive, CancellationToken cancellation)
+    {
+        try
+        {
+            var body = archive is null ? null : new StreamContent(archive);
+            await PerformAsync(HttpMethod.Post, $"/swarm/data/import{target.Add("dryRun", archive is null)}", body, cancellation);
+            return true;
+        }
+        catch (EngineClientException e) when (e.Status == HttpStatusCode.PreconditionFailed)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Tells the tasks that wait for NAME@HOST, if any do, which node has got its backup.</summary>
+    internal Task RecordRestoreAsync(string reference, string node, CancellationToken cancellation)
+    {
+        var query = new QueryString().Add("name", reference).Add("node", node).Add("restored", true);
+        return PerformAsync(HttpMethod.Post, $"/swarm/data/release{query}", null, cancellation);
+    }
+
     internal Task<ContentList> ContentAsync(CancellationToken cancellation) =>
         GetAsync("/swarm/content", InventoryJson.Default.ContentList, cancellation);
 

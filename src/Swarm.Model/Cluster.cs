@@ -106,6 +106,10 @@ public sealed record Cluster : VersionedRecord, IStoreObject
     [Key(23)]
     public ImmutableArray<Survivor> Survivors { get; init; } = [];
 
+    /// <summary>The newest comes last.</summary>
+    [Key(24)]
+    public ImmutableArray<NodeDataBackup> NodeDataBackups { get; init; } = [];
+
     [IgnoreMember]
     public string? UniqueName => Spec.Annotations.Name;
 

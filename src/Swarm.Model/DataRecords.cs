@@ -15,6 +15,22 @@ public sealed record LocalVolume : VersionedRecord
     public DateTimeOffset? BackedUpAt { get; init; }
 }
 
+/// <summary>The last backup of a path or a volume of one node that has no record of its own.</summary>
+[MessagePackObject]
+public sealed record NodeDataBackup : VersionedRecord
+{
+    internal const int MaxPerCluster = 1000;
+
+    [Key(0)]
+    public string Name { get; init; } = "";
+
+    [Key(1)]
+    public string NodeId { get; init; } = "";
+
+    [Key(2)]
+    public DateTimeOffset At { get; init; }
+}
+
 /// <summary>The last backup of a <see cref="ServiceVolume"/>.</summary>
 [MessagePackObject]
 public sealed record VolumeBackup : VersionedRecord
@@ -27,7 +43,7 @@ public sealed record VolumeBackup : VersionedRecord
     [Key(1)]
     public string DataId { get; init; } = "";
 
-    /// <summary>The file in the newest set. No retention deletes it, since that set may still be in progress.</summary>
+    /// <summary>The file in the newest set, which may still be in progress. Only clients of earlier versions write and read it.</summary>
     [Key(2)]
     public string SetFile { get; init; } = "";
 }

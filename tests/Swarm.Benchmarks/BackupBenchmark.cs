@@ -30,8 +30,8 @@ internal sealed class BackupBenchmark(LabApi lab, string binary, string folder, 
             await MeasureAsync(Peer, $"tar -cC {data} . | zstd -q -T0 >out; sync out", "zstd -dc out | tar -xC copy; sync -f .");
             await MeasureAsync(
                 "Swarm",
-                $"command time -f %M -o peak \"$0\" backup out --volume {data}",
-                $"\"$0\" restore out --volume {data}; sync -f ."
+                $"command time -f %M -o peak \"$0\" backup ./out --no-pause --volume {data}",
+                $"\"$0\" restore out --volume {data} --as restored; sync -f ."
             );
             var peak = double.Parse(await File.ReadAllTextAsync($"{folder}/peak"), CultureInfo.InvariantCulture);
             results.Add($"peak memory (RSS) of the command that saves {what}", [peak / KiBPerMiB], "MiB");
@@ -46,7 +46,7 @@ internal sealed class BackupBenchmark(LabApi lab, string binary, string folder, 
             results.Add($"size of the backup of {what}", [new FileInfo($"{folder}/out").Length / 1e6], "MB", subject);
             await RunAsync($"\"$0\" volume rm {data}");
             results.Add($"restore of {what}", [await RunAsync(restore)], "s", subject);
-            await RunAsync($"rm -r out copy; \"$0\" volume rm -f {data}; sync -f .");
+            await RunAsync($"rm -r out copy; \"$0\" volume rm -f restored; sync -f .");
         }
     }
 

@@ -99,6 +99,37 @@ public sealed class BackupFileTests : IDisposable
         Assert.Empty((all[1] with { Time = all[1].Time.AddMilliseconds(5) }).Surplus(all, keep: 2));
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData("shop_db")]
+    [InlineData("/srv/my uploads/über_all/that/is/below/it")]
+    [InlineData("0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef")]
+    public void Names_of_one_moment_differ_and_are_tags(string? volume)
+    {
+        const string origin = "a-rather-long-host-name--service--abcdefghijkl.123456";
+        var moment = DateTimeOffset.UnixEpoch.AddMilliseconds(7);
+        var (one, other) = (BackupName.New(volume, moment, origin, isOfSet: true), BackupName.New(volume, moment, origin, isOfSet: true));
+        Assert.NotEqual($"{one}", $"{other}");
+        Assert.Matches("^[a-z][a-zA-Z0-9_.-]{0,127}$", $"{one}");
+        Assert.Equal(one, BackupName.TryParse($"{one}"));
+        Assert.True(one.Has(volume) && !one.Has(volume + "x"));
+    }
+
+    [Theory]
+    [InlineData(@"k7\Qz-9p", "k7Qz-9p")]
+    [InlineData("\"blue\"horse", "bluehorse")]
+    [InlineData("\"a\\$b\\c\" 'd\\e' f\"g ", "a$b\\cd\\ef\"g")]
+    [InlineData("last\\\nKEEP=14", "lastKEEP=14")]
+    [InlineData("'open", "open\n")]
+    [InlineData("blue horse", "\"blue horse\"")]
+    public async Task Passphrase_opens_the_nightly_backups_of_both_readings(string given, string used)
+    {
+        using var location = new FolderLocation(_folder);
+        await location.StoreAsync("b", file => BackupFile.WriteAsync(file, used, new(default), _ => Task.CompletedTask, 1), default);
+        using var backups = new OpenBackups(location, new(() => Task.FromResult(given)));
+        Assert.Equal(used, (await backups.OpenAsync("b", default)).Passphrase);
+    }
+
     [Fact]
     public async Task Failed_backup_leaves_the_old_file_and_the_next_removes_what_a_killed_one_left()
     {

@@ -3,8 +3,9 @@ using Swarm.Cli.Backups;
 namespace Swarm.Cli.Tests;
 
 /// <summary>
-/// What `--keep` deletes. A file is a letter and its day: s is a state, v a volume, and b a blob. A set is its state, "=" and its
-/// files with commas, where "" has failed. "?" marks a state that cannot be read. The last file is the new one.
+/// What `--keep` deletes. A file is a letter and its day: s is a state, b a blob, v a volume, m the same volume with the mark of a set,
+/// and g a volume that is gone. A set is its state, "=" and its files with commas, where "" has failed.
+/// "?" marks a state that cannot be read. The last file is the new one.
 /// </summary>
 public sealed class RetentionTests
 {
@@ -18,7 +19,10 @@ public sealed class RetentionTests
     [InlineData("b1 s1? v2 s2=v2,b1 v3 s3=v3", 1, "v2 s2")]
     [InlineData("v1 s1=v1 v2 v3 v4", 2, "v2")]
     [InlineData("v1 s1? v2 v3", 1, "v2")]
-    [InlineData("v7 v8 v9", 1, "v7")]
+    [InlineData("v7 m8 v9", 1, "v7")]
+    [InlineData("v1 s1=v1 b2 s2=b2", 1, "s1")]
+    [InlineData("g1 s1=g1 b2 s2=b2", 1, "g1 s1")]
+    [InlineData("m1 b2 s2=b2 m3 s3=m3", 1, "m1 b2 s2")]
     [InlineData("s1 v2 s2=v2 s3", 1, "s1")]
     public void Sets_stay_and_go_as_a_whole(string location, int keep, string deleted)
     {
@@ -26,8 +30,8 @@ public sealed class RetentionTests
         var retention = new Retention([.. files.Select(NameOf)], files.Where(file => file[0] == 's').ToDictionary(NameOf, InfoOf));
         var saved = NameOf(files[^1]);
         var surplus = files[^1].Contains('=')
-            ? retention.AfterSet(saved, keep)
-            : retention.AfterSingle(saved, keep, reserved: [$"{NameOf("v8")}"]);
+            ? retention.AfterSet(saved, keep, mayExist: name => !name.Has("gone"))
+            : retention.AfterSingle(saved, keep);
         Assert.Equal(deleted.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(NameOf), surplus);
     }
 
@@ -54,10 +58,12 @@ public sealed class RetentionTests
         var subject = file[0] switch
         {
             's' => "cluster",
-            'v' => "volume-db",
+            'v' or 'm' => "volume-db",
+            'g' => "volume-gone",
             _ => $"blob-{file[1]}",
         };
-        return BackupName.TryParse($"{subject}_2026010{file[1]}T000000Z_prod.backup")!;
+        var (mark, host) = (file[0] == 'm' ? "-000s1" : "", file[0] is 's' or 'b' ? "" : "w1--service--");
+        return BackupName.TryParse($"{subject}_2026010{file[1]}T000000Z{mark}_{host}abcdefghijkl.backup")!;
     }
 
     private static BackupInfo? InfoOf(string file) =>

@@ -42,7 +42,7 @@ public sealed class ComposeHabitsTests : TranscriptTest
             $$$"""
             printf 'FROM busybox\nRUN echo built >/mark' >Dockerfile
             echo 'services: {app: {image: registry.invalid/app, build: ., command: sleep 999, stop_signal: SIGKILL}}' >compose.yaml
-            {{{deploy}}}; swarm backup state >log 2>&1 || cat log
+            {{{deploy}}}; swarm backup ./state >log 2>&1 || cat log
             """
         );
         await Nodes.UpAsync(managers: 1, workers: 1);

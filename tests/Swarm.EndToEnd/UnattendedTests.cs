@@ -122,13 +122,11 @@ public sealed class UnattendedTests : IAsyncLifetime
         await OkAsync("restore", $"{Folder}/state");
         await OkAsync("cron", "run", "s_job");
         Assert.Equal("s3cret\ns3cret", await OkAsync("run", "--rm", "--network=none", "-v", "s_data:/data", "box", "cat", "/data/log"));
-
-        // A backup in the same second has the same name, and replaces the first.
-        await _daemon.UntilAsync("the first backup of this cluster is deleted", async () =>
-        {
-            var output = await OkAsync("backup", location, "--volume", "s_data", "--keep", "1");
-            return output.Contains("Deleted volume-s_data_", StringComparison.Ordinal) ? output : null;
-        });
+        Assert.Contains(
+            "Deleted volume-s_data_",
+            await OkAsync("backup", location, "--volume", "s_data", "--keep", "1"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

@@ -122,6 +122,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("orders.snapshot"))), GoldenOrders.All);
 
     [Fact]
+    public void Record_of_the_first_backup_of_a_path_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("backups.snapshot"))), GoldenBackups.All);
+
+    [Fact]
     public void Record_of_the_first_node_that_limits_access_can_be_loaded() =>
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("access.snapshot"))), GoldenAccess.All);
 

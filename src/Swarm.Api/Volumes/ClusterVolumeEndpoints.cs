@@ -37,7 +37,7 @@ internal static class ClusterVolumeEndpoints
         routes.MapPost("/swarm/volumes/{name}/reset", context => ReplaceAsync(context, access, archive: null));
         routes.MapPost("/swarm/volumes/{name}/replace", context => ReplaceAsync(context, access, context.Request.Body));
         routes.MapPost("/swarm/volumes/{name}/discard", context => DiscardAsync(context, access));
-        routes.MapPost("/swarm/volumes/{name}/export", context => ExportAsync(context, access));
+        routes.MapPost("/swarm/volumes/{name}/export", context => ExportAsync(context, access, VolumeArchiveEndpoints.ExportOf(context)));
         routes.MapGet("/swarm/volume-policy", context => ShowPolicyAsync(context, access));
         routes.MapPost("/swarm/volume-policy", context => SetPolicyAsync(context, access));
     }
@@ -58,6 +58,7 @@ internal static class ClusterVolumeEndpoints
         )
         {
             ArrivalNodeID = WireValues.NullIfEmpty(volume.ArrivalNodeId),
+            HasDriverOptions = volume.HasDriverOptions,
             CopyID = volume.CopyId,
             DataID = volume.DataId,
             Generation = volume.Generation,
@@ -68,7 +69,7 @@ internal static class ClusterVolumeEndpoints
 
     private static string NameOf(HttpContext context) => context.RouteString("name");
 
-    private static string NodeOf(HttpContext context)
+    internal static string NodeOf(HttpContext context)
     {
         if (context.QueryString("node") is not { Length: > 0 } node)
         {
@@ -136,7 +137,7 @@ internal static class ClusterVolumeEndpoints
     }
 
     /// <summary>Reads the whole body before a refusal, because a client that still sends would only see a broken connection.</summary>
-    private static async Task WithBodyAsync(HttpContext context, Func<Task> answer)
+    internal static async Task WithBodyAsync(HttpContext context, Func<Task> answer)
     {
         try
         {
@@ -194,9 +195,8 @@ internal static class ClusterVolumeEndpoints
         await context.SendEmptyAsync();
     }
 
-    private static Task ExportAsync(HttpContext context, ManagerAccess access)
+    internal static Task ExportAsync(HttpContext context, ManagerAccess access, Engine.Containers.ExportRequest export)
     {
-        var export = VolumeArchiveEndpoints.ExportOf(context);
         context.Response.ContentType = "application/x-tar";
         return access.Tasks.Volumes.ExportAsync(
             export.Names,

@@ -8,6 +8,7 @@ using Swarm.Engine;
 using Swarm.Manager.Inventory;
 using Swarm.Manager.Membership;
 using Swarm.Manager.Requests;
+using Swarm.Manager.Volumes.Moves;
 using Swarm.Store;
 
 namespace Swarm.Api.Volumes;
@@ -20,6 +21,8 @@ internal static class InventoryEndpoints
         routes.MapGet("/swarm/data", context => ListAsync(context, access));
         routes.MapPost("/swarm/data/saved", context => RecordAsync(context, access));
         routes.MapPost("/swarm/data/release", context => ReleaseAsync(context, access));
+        routes.MapPost("/swarm/data/export", context => ExportAsync(context, access));
+        routes.MapPost("/swarm/data/import", context => ClusterVolumeEndpoints.WithBodyAsync(context, () => ImportAsync(context, access)));
     }
 
     /// <param name="nodeId"><c>null</c> for all nodes.</param>
@@ -60,6 +63,9 @@ internal static class InventoryEndpoints
         {
             IsOnManagers = item.IsContent,
             SetFile = volume?.Backup?.SetFile,
+            NodeID = nodeId,
+            Slots = [.. data.SlotsOf(item, nodeId)],
+            IsInUse = data.IsInUse(item),
         };
     }
 
@@ -115,13 +121,54 @@ internal static class InventoryEndpoints
     private static async Task ReleaseAsync(HttpContext context, ManagerAccess access)
     {
         var (control, name, cancellation) = (new InventoryControl(access.Store), context.QueryString("name"), context.RequestAborted);
-        if (context.QueryString("node") is [_, ..] node)
+        if (context.QueryString("node") is not [_, ..] node)
         {
-            await control.LocateAsync(name, node, (host, data) => access.Tasks.Paths.HasAsync(host, data, cancellation), cancellation);
+            await control.GiveUpAsync(name, cancellation);
+        }
+        else if (context.QueryParsedBool("restored"))
+        {
+            await control.RecordRestoreAsync(name, node, cancellation);
         }
         else
         {
-            await control.GiveUpAsync(name, cancellation);
+            await control.LocateAsync(name, node, (host, data) => access.Tasks.Paths.HasAsync(host, data, cancellation), cancellation);
+        }
+
+        await context.SendEmptyAsync();
+    }
+
+    private static Task ExportAsync(HttpContext context, ManagerAccess access)
+    {
+        var (export, view) = (VolumeArchiveEndpoints.ExportOf(context, context.QueryString("name")), access.Store.View);
+        var node = VolumeControl.NodeOf(view, ClusterVolumeEndpoints.NodeOf(context));
+        var known = new DataInventory(view).On(node.Id).Select(item => item.Name);
+        if (export.Names.Except(export.Volumes).Except(known).FirstOrDefault() is { } path)
+        {
+            throw EngineException.NotFound($"no service has data in {path} on node {node.Description.Hostname}: see `swarm node data`");
+        }
+
+        return ClusterVolumeEndpoints.ExportAsync(context, access, export);
+    }
+
+    private static async Task ImportAsync(HttpContext context, ManagerAccess access)
+    {
+        var labels = context.Request.Query["label"].OfType<string>().Select(label => label.Split('=', 2)).DistinctBy(pair => pair[0]);
+        var fill = new Restoration(
+            context.QueryString("name"),
+            labels.ToDictionary(pair => pair[0], pair => pair.ElementAtOrDefault(1) ?? ""),
+            VolumeArchiveEndpoints.DataIdOf(context),
+            context.QueryParsedBool("device"),
+            context.QueryParsedBool("dryRun")
+        );
+        if (fill.Name.Length == 0 || fill.Name.Contains('\0', StringComparison.Ordinal))
+        {
+            throw new ControlException(400, "a volume or an absolute path is required");
+        }
+
+        var node = ClusterVolumeEndpoints.NodeOf(context);
+        if (!await access.Tasks.Volumes.TryFillAsync(fill, node, context.Request.Body, context.RequestAborted))
+        {
+            throw new ControlException(StatusCodes.Status412PreconditionFailed, $"{fill.Name} on node {node} is not empty");
         }
 
         await context.SendEmptyAsync();

@@ -23,7 +23,19 @@ internal static class VolumeArchiveEndpoints
         routes.MapPost("/volumes/{name}/import", context => ImportAsync(context, engine));
     }
 
+    /// <summary>Refuses paths, because whoever may read volumes need not be allowed to read the machine.</summary>
     internal static ExportRequest ExportOf(HttpContext context)
+    {
+        var request = ExportOf(context, context.RouteString("name"));
+        if (request.Names.FirstOrDefault(HostPath.IsPath) is { } path)
+        {
+            throw EngineException.NotFound($"get {path}: no such volume");
+        }
+
+        return request;
+    }
+
+    internal static ExportRequest ExportOf(HttpContext context, string first)
     {
         var limit = context.QueryString("pauseLimit");
         if (!int.TryParse(limit, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds) && limit.Length > 0)
@@ -32,7 +44,7 @@ internal static class VolumeArchiveEndpoints
         }
 
         return new ExportRequest(
-            [context.RouteString("name"), .. context.Request.Query["with"].OfType<string>()],
+            [first, .. context.Request.Query["with"].OfType<string>()],
             context.QueryParsedBool("pause"),
             seconds > 0 ? TimeSpan.FromSeconds(seconds) : null,
             context.QueryParsedBool("sparse"),

@@ -13,6 +13,7 @@ internal sealed class BackupCipher : IDisposable
 {
     public const int ChunkSize = 64 * 1024;
     public const int TagSize = 16;
+    public const string WrongPassphrase = "the passphrase is wrong, or the backup is damaged";
 
     /// <summary>OWASP's recommendation for PBKDF2 with HMAC-SHA-256.</summary>
     public const int DefaultIterations = 600_000;
@@ -95,10 +96,7 @@ internal sealed class BackupCipher : IDisposable
         }
         catch (CryptographicException e)
         {
-            throw new IOException(
-                _chunks == 1 ? "the passphrase is wrong, or the backup is damaged" : "the backup is damaged or incomplete",
-                e
-            );
+            throw new IOException(_chunks == 1 ? WrongPassphrase : "the backup is damaged or incomplete", e);
         }
     }
 

@@ -9,7 +9,7 @@ using ZstdSharp.Unsafe;
 namespace Swarm.Cli.Backups;
 
 /// <summary>Describes the content of a backup.</summary>
-/// <param name="Volume">The name of the volume, or <c>null</c> for the state of a cluster.</param>
+/// <param name="Volume">The name of the volume, an absolute path, or <c>null</c> for the state of a cluster.</param>
 /// <param name="Labels">The labels of the volume.</param>
 /// <param name="Origin">As in the backup's name. Older backups have none.</param>
 internal sealed record BackupInfo(
@@ -24,11 +24,25 @@ internal sealed record BackupInfo(
 
     public long Generation { get; init; }
 
-    /// <summary>The names of the backups of other volumes that are of the same freeze.</summary>
+    /// <inheritdoc cref="BackupName.Mark"/>
+    public string? Mark { get; init; }
+
+    /// <summary>The host name of the node that had the volume or the path.</summary>
+    public string? Node { get; init; }
+
+    public bool HasDriverOptions { get; init; }
+
+    /// <summary>The names of the backups of the same freeze that must be restored with this one.</summary>
     public IReadOnlyList<string>? Companions { get; init; }
+
+    /// <summary>What each of those has, which its name may abbreviate. Older backups have no such list.</summary>
+    public IReadOnlyList<string>? CompanionVolumes { get; init; }
 
     /// <summary>For a state that was saved with all volumes: the name of each one's backup, by its id. Empty for one that failed.</summary>
     public Dictionary<string, string>? Volumes { get; init; }
+
+    /// <summary>All volumes and paths of such a set. Older sets have only <see cref="Volumes"/>.</summary>
+    public IReadOnlyList<SetMember>? Data { get; init; }
 
     /// <summary>The sent files and images of such a set. Older sets have none.</summary>
     public ContentList? Content { get; init; }
@@ -40,7 +54,31 @@ internal sealed record BackupInfo(
     public IReadOnlyList<string>? Omitted { get; init; }
 
     /// <summary>The files that belong to this state, with an empty name for each that failed.</summary>
-    internal IEnumerable<string> Members() => (Volumes ?? []).Values.Concat((Blobs ?? []).Values);
+    internal IEnumerable<string> Members() => DataFiles().Concat((Blobs ?? []).Values);
+
+    internal IEnumerable<string> DataFiles() => (Volumes ?? []).Values.Union((Data ?? []).Select(member => member.File));
+
+    internal string Subject() => Volume is null ? "the state of a cluster" : SubjectOf(Volume);
+
+    internal static string SubjectOf(string volume) => volume.StartsWith('/') ? $"path {volume}" : $"volume {volume}";
+}
+
+/// <summary>A volume or a path in a set.</summary>
+/// <param name="Node">The host name of the node that had it.</param>
+/// <param name="File">Empty if its backup has failed.</param>
+/// <param name="Freeze">Is equal for the members that are of one moment.</param>
+internal sealed record SetMember(string Name, string Node, string File, int Freeze)
+{
+    /// <summary>Set for the volume of a task: its key in <see cref="BackupInfo.Volumes"/>.</summary>
+    public string? VolumeId { get; init; }
+
+    /// <summary>Whether it is an anonymous volume that ends with its task.</summary>
+    public bool IsAnonymous { get; init; }
+
+    public bool HasDriverOptions { get; init; }
+
+    /// <summary>Whether no task had written to it.</summary>
+    public bool IsUnwritten { get; init; }
 }
 
 [JsonSerializable(typeof(BackupInfo))]

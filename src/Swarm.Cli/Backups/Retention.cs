@@ -37,17 +37,17 @@ internal sealed class Retention(IReadOnlyList<BackupName> all, Dictionary<Backup
     }
 
     /// <summary>Returns what a new backup of one volume, or of the state alone, makes surplus.</summary>
-    /// <param name="reserved">Files of a set whose state may not be written yet.</param>
-    public IEnumerable<BackupName> AfterSingle(BackupName saved, int keep, IEnumerable<string?> reserved)
+    public IEnumerable<BackupName> AfterSingle(BackupName saved, int keep)
     {
-        var singles = Unneeded(states.Keys).Concat(states.Keys.Where(state => states[state] is { Volumes: null }));
-        return saved.Surplus(singles.ExceptBy(reserved, name => $"{name}"), keep);
+        var singles = Unneeded(states.Keys).Where(name => !name.IsOfSet);
+        return saved.Surplus(singles.Concat(states.Keys.Where(state => states[state] is { Volumes: null })), keep);
     }
 
     /// <summary>
     /// Returns what a new, complete set makes surplus. Its states come last, so that the next run can finish an interrupted one.
     /// </summary>
-    public IEnumerable<BackupName> AfterSet(BackupName saved, int keep)
+    /// <param name="mayExist">Says whether the data of a backup may still exist. Its newest backup then outlives its set.</param>
+    public IEnumerable<BackupName> AfterSet(BackupName saved, int keep, Func<BackupName, bool> mayExist)
     {
         var present = all.Select(KeyOf).ToHashSet();
 
@@ -64,13 +64,17 @@ internal sealed class Retention(IReadOnlyList<BackupName> all, Dictionary<Backup
         var surplus = keep == 1 ? earlier : earlier[(earlier.IndexOf(complete[keep - 2]) + 1)..];
         var members = surplus.SelectMany(MembersOf).ToHashSet();
 
-        // A backup that was killed has left blobs that no state names.
-        var files = Unneeded([.. states.Keys.Except(surplus)])
-            .Where(name =>
-                members.Contains(KeyOf(name))
-                || (name.Blob is not null && name.Origin == saved.Origin && surplus.Exists(state => name.Time <= state.Time))
-            );
-        return [.. files, .. surplus];
+        var files = Unneeded([.. states.Keys.Except(surplus)]).Where(name => members.Contains(KeyOf(name)) || IsLeftOver(name));
+        return [.. files.Where(name => !IsNewest(name) || !mayExist(name)), .. surplus];
+
+        // No state names the files of a backup that was killed, nor those that have outlived their set.
+        bool IsLeftOver(BackupName name)
+        {
+            var isOfOwnSet = name.Blob is null ? name.IsOfSet && name.Source?.Owner == saved.Origin : name.Origin == saved.Origin;
+            return isOfOwnSet && surplus.Exists(state => name.Time <= state.Time);
+        }
+
+        bool IsNewest(BackupName name) => name.Blob is null && !all.Any(other => other.Time > name.Time && other.IsOfSameSeries(name));
     }
 
     /// <summary>A state is written after its files, so one that cannot be read may need any that is not newer.</summary>

@@ -38,6 +38,12 @@ internal sealed record VolumeOrigin(string Host, string Holder, string Owner)
     public VolumeOrigin OfServiceOn(string host, string dataId = "") =>
         new(HostOf(host), Service, Owner) { Data = Start(dataId, DataLength) };
 
+    /// <summary>Returns whether a copy of a volume with the same name may be the data of this series.</summary>
+    public bool Fits(string nodeId, string? dataId) =>
+        IsOfService
+            ? string.IsNullOrEmpty(dataId) || dataId.StartsWith(Data, StringComparison.Ordinal)
+            : Start(nodeId, NodeIdLength) == Holder;
+
     public override string ToString() => string.Join(Separator, Host, Holder, Owner) + Suffix;
 
     /// <summary>A hyphen at the end would run into the separator.</summary>

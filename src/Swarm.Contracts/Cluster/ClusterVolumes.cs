@@ -48,6 +48,9 @@ public sealed record ClusterVolume(
     /// Where the last requested move or replacement has arrived, if it has. The volume may have followed its tasks since.
     /// </summary>
     public string? ArrivalNodeID { get; init; }
+
+    /// <summary>Whether the volume mounts a device or a file server.</summary>
+    public bool HasDriverOptions { get; init; }
 }
 
 /// <summary>A move or a replacement that has begun. GET /swarm/volumes/{ID} shows how it goes on.</summary>

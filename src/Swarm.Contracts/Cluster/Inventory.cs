@@ -37,8 +37,17 @@ internal sealed record DataEntry(
     /// <summary>Whether the managers store it, as they do images and sent files.</summary>
     public bool IsOnManagers { get; init; }
 
-    /// <summary>The file of a volume in the newest set of backups.</summary>
+    /// <summary>The file of a volume in the newest set of backups, if a client of an earlier version has made that.</summary>
     public string? SetFile { get; init; }
+
+    /// <summary>Is <c>null</c> from a manager of an earlier version, as is <see cref="Slots"/>.</summary>
+    public string? NodeID { get; init; }
+
+    /// <summary>The slots whose tasks on that node mount it, as SERVICE.SLOT.</summary>
+    public string[]? Slots { get; init; }
+
+    /// <summary>Whether the current revision of a service needs it.</summary>
+    public bool IsInUse { get; init; }
 
     internal string UsersText() => string.Join(", ", NeededBy.Select(need => $"{need.Service} ({string.Join(',', need.Revisions)})"));
 

@@ -155,6 +155,12 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, Ser
             }
         });
 
+    public Task<bool> TryFillAsync(DataFill fill, Stream archive, CancellationToken cancellation)
+    {
+        var target = new FillTarget(fill.Name, fill.Labels.ToDictionary(), fill.DataId, fill.NeedsDevice);
+        return RunBlockingAsync(() => engine.Fills.TryFill(target, fill.IsDryRun ? null : archive, cancellation));
+    }
+
     public Task ExportAsync(VolumeExport export, Stream archive, CancellationToken cancellation)
     {
         var request = new ExportRequest(
@@ -167,7 +173,17 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, Ser
         {
             ReportsFreeze = export.ReportsFreeze,
         };
-        return RunBlockingAsync(() => engine.VolumeExporter.Export(request, archive, cancellation));
+        return RunBlockingAsync(() =>
+        {
+            try
+            {
+                engine.VolumeExporter.Export(request, archive, cancellation);
+            }
+            catch (EngineException e) when (e.Status == 404)
+            {
+                throw new RpcFault(RpcStatus.NotFound, e.Message, inner: e);
+            }
+        });
     }
 
     public Task ChangeAsync(CopyChange change, CancellationToken cancellation) =>

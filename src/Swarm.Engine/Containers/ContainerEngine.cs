@@ -118,9 +118,11 @@ public sealed partial class ContainerEngine : IAsyncDisposable
         var runs = new ContainerRuns(starter, states, health, Logs, Networking, _removal, _events, time, _ended.Token);
         var monitor = new RunMonitor(_store, _teardown, time, logger, _ended.Token);
         var delays = new RestartDelays(_index, time, _ended.Token);
-        Freezer = new ContainerFreezer(_runtime, Cgroups, Specs, states, health, VolumeUsers, _events, time, logger);
+        var writers = new DataWriters(options, Volumes, _index);
+        Freezer = new ContainerFreezer(_runtime, Cgroups, Specs, states, health, writers, _events, time, logger);
         VolumeMoments = new VolumeMoments(Volumes, Freezer, time);
-        VolumeExporter = new VolumeExporter(Volumes, VolumeArchives, VolumeMoments, time);
+        VolumeExporter = new VolumeExporter(Volumes, VolumeArchives, VolumeMoments, writers, time);
+        Fills = new DataFills(Volumes, VolumeArchives, writers);
         var supervisor = new ContainerSupervisor(
             runs,
             monitor,
@@ -168,6 +170,8 @@ public sealed partial class ContainerEngine : IAsyncDisposable
     internal VolumeMoments VolumeMoments { get; }
 
     internal VolumeExporter VolumeExporter { get; }
+
+    internal DataFills Fills { get; }
     public VolumeUsers VolumeUsers { get; }
     public VolumeArchives VolumeArchives { get; }
     public EventBus Events { get; }

@@ -19,7 +19,7 @@ public sealed partial class ContainerFreezer
     private readonly SpecWriter _specs;
     private readonly ContainerStates _states;
     private readonly ContainerHealth _health;
-    private readonly VolumeUsers _users;
+    private readonly DataWriters _users;
     private readonly ContainerEvents _events;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -31,7 +31,7 @@ public sealed partial class ContainerFreezer
         SpecWriter specs,
         ContainerStates states,
         ContainerHealth health,
-        VolumeUsers users,
+        DataWriters users,
         ContainerEvents events,
         TimeProvider time,
         ILogger logger
@@ -114,15 +114,15 @@ public sealed partial class ContainerFreezer
         return new Thaw(() => Task.CompletedTask);
     }
 
-    /// <summary>Freezes the running containers of a volume, and delays the starts of all others, until the result is disposed.</summary>
+    /// <summary>Freezes the running containers of a volume or a path, and delays other starts, until the result is disposed.</summary>
     /// <exception cref="EngineException">500: a container cannot be frozen.</exception>
     public async Task<IAsyncDisposable> FreezeVolumeAsync(string volume, CancellationToken cancellation)
     {
         List<(Container Container, Freeze Freeze)> held = [];
-        Volumes.Hold(volume);
+        Volumes.Hold(volume, _users.Test(volume));
         try
         {
-            foreach (var container in _users.Of(volume).ToList())
+            foreach (var container in _users.Of(volume))
             {
                 await AddAsync(container);
             }

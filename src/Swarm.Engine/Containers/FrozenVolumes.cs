@@ -2,17 +2,17 @@ using Swarm.Engine.Records;
 
 namespace Swarm.Engine.Containers;
 
-/// <summary>The volumes with which no container may start now. Thread-safe.</summary>
+/// <summary>The volumes and paths with which no container may start now. Thread-safe.</summary>
 internal sealed class FrozenVolumes(TimeProvider time)
 {
-    private readonly Dictionary<string, Freeze> _freezes = [];
+    private readonly Dictionary<string, (Freeze Freeze, Func<ContainerRecord, bool> Concerns)> _freezes = [];
 
-    public void Hold(string volume)
+    public void Hold(string volume, Func<ContainerRecord, bool> concerns)
     {
         lock (_freezes)
         {
-            _freezes.TryAdd(volume, new Freeze(time));
-            _freezes[volume].Holders++;
+            _freezes.TryAdd(volume, (new Freeze(time), concerns));
+            _freezes[volume].Freeze.Holders++;
         }
     }
 
@@ -20,9 +20,9 @@ internal sealed class FrozenVolumes(TimeProvider time)
     {
         lock (_freezes)
         {
-            if (--_freezes[volume].Holders == 0)
+            if (--_freezes[volume].Freeze.Holders == 0)
             {
-                _freezes[volume].End();
+                _freezes[volume].Freeze.End();
                 _freezes.Remove(volume);
             }
         }
@@ -58,10 +58,7 @@ internal sealed class FrozenVolumes(TimeProvider time)
     {
         lock (_freezes)
         {
-            return container
-                .Record.Mounts.Where(mount => mount.Kind == MountKind.Volume)
-                .Select(mount => _freezes.GetValueOrDefault(mount.Name))
-                .FirstOrDefault(freeze => freeze is not null);
+            return _freezes.Values.FirstOrDefault(held => held.Concerns(container.Record)).Freeze;
         }
     }
 }

@@ -4,19 +4,27 @@ using Swarm.Engine.Volumes;
 namespace Swarm.Engine.Containers;
 
 /// <summary>What an export of volumes is asked for.</summary>
-/// <param name="Names">Several give a stream with a part for each.</param>
+/// <param name="Names">Volumes, and paths of the machine. Several give a stream with a part for each.</param>
 /// <param name="ListsChanges">Whether the block of <see cref="ChangedFiles"/> follows each archive.</param>
 internal sealed record ExportRequest(IReadOnlyList<string> Names, bool Pause, TimeSpan? PauseLimit, bool IsSparse, bool ListsChanges)
 {
     /// <summary>Whether an export with a freeze begins with a <see cref="FreezeReport"/>.</summary>
     internal bool ReportsFreeze { get; init; }
+
+    internal IReadOnlyList<string> Volumes => [.. Names.Where(name => !HostPath.IsPath(name))];
 }
 
 /// <summary>
 /// Writes volumes as archives, for backups. If they must be of one moment, it reads copies, so that the freeze depends neither on the
 /// receiver nor on the files that do not change. Blocking.
 /// </summary>
-internal sealed class VolumeExporter(VolumeStore volumes, VolumeArchives archives, VolumeMoments moments, TimeProvider time)
+internal sealed class VolumeExporter(
+    VolumeStore volumes,
+    VolumeArchives archives,
+    VolumeMoments moments,
+    DataWriters writers,
+    TimeProvider time
+)
 {
     /// <summary>Each write wakes threads here and in the receiver, which costs more than copying its bytes.</summary>
     internal const int WriteSize = 1 << 20;
@@ -30,10 +38,15 @@ internal sealed class VolumeExporter(VolumeStore volumes, VolumeArchives archive
     internal void Export(ExportRequest request, Stream output, CancellationToken cancellation)
     {
         // An error can have a status only before the first byte.
-        foreach (var name in request.Names)
+        foreach (var name in request.Volumes)
         {
             volumes.RequireData(name);
             volumes.Get(name);
+        }
+
+        foreach (var path in request.Names.Except(request.Volumes))
+        {
+            writers.PathOf(path).Require();
         }
 
         if (request.Pause)
@@ -62,7 +75,7 @@ internal sealed class VolumeExporter(VolumeStore volumes, VolumeArchives archive
     {
         using var copies = new TemporaryCopies(volumes);
         FreezeReport report = null!;
-        volumes.Hold(request.Names, CopyOrSendFrozen);
+        volumes.Hold(request.Volumes, CopyOrSendFrozen);
         if (report.Duration is null)
         {
             return;
@@ -122,7 +135,14 @@ internal sealed class VolumeExporter(VolumeStore volumes, VolumeArchives archive
         {
             foreach (var name in request.Names.Distinct())
             {
-                copies.Add(name, () => TryAwaitWrites(name), cancellation);
+                if (HostPath.IsPath(name))
+                {
+                    copies.Add(name, writers.PathOf(name), request.IsSparse, () => TryAwaitWrites(name), cancellation);
+                }
+                else
+                {
+                    copies.Add(name, () => TryAwaitWrites(name), cancellation);
+                }
             }
 
             var start = time.GetTimestamp();
@@ -161,13 +181,18 @@ internal sealed class VolumeExporter(VolumeStore volumes, VolumeArchives archive
         void Write(string name, Stream stream)
         {
             var (buffered, changed) = (new BufferedStream(stream, WriteSize), copies?.Of(name).Changed ?? new ChangedFiles());
-            if (copies is null)
+            if (copies?.Of(name).Path is not { } copy)
             {
-                archives.Write(name, buffered, changed, request.IsSparse);
+                WriteOriginal(name, buffered, changed, request.IsSparse);
+            }
+            else if (File.Exists(copy))
+            {
+                using var archive = File.OpenRead(copy);
+                archive.CopyTo(buffered);
             }
             else
             {
-                archives.WriteTree(copies.Of(name).Path, buffered, changed, request.IsSparse);
+                archives.WriteTree(copy, buffered, changed, request.IsSparse, HostPath.IsPath(name));
             }
 
             if (request.ListsChanges)
@@ -176,6 +201,18 @@ internal sealed class VolumeExporter(VolumeStore volumes, VolumeArchives archive
             }
 
             buffered.Flush();
+        }
+    }
+
+    private void WriteOriginal(string name, Stream output, ChangedFiles changed, bool isSparse)
+    {
+        if (HostPath.IsPath(name))
+        {
+            writers.PathOf(name).Write(output, changed, isSparse);
+        }
+        else
+        {
+            archives.Write(name, output, changed, isSparse);
         }
     }
 }

@@ -32,11 +32,19 @@ public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, Cop
             WriteTree(data, output, changed, isSparse);
         });
 
-    /// <summary>Writes the directory of a volume, or of its copy.</summary>
-    internal void WriteTree(string data, Stream output, ChangedFiles changed, bool isSparse)
+    /// <summary>Writes the directory of a volume, or the copy of a volume or of a <see cref="HostPath"/>.</summary>
+    internal void WriteTree(string data, Stream output, ChangedFiles changed, bool isSparse, bool isOfPath = false)
     {
         using var folder = OpenRoot(data);
-        TreeArchiver.WriteLive(folder, output, ids, changed.Add, isSparse);
+        TreeArchiver.WriteLive(folder, output, isOfPath ? IdMap.None : ids, changed.Add, isSparse);
+    }
+
+    /// <summary>Mounts the device of a volume, if it has one, to look into it.</summary>
+    internal bool IsEmpty(string name)
+    {
+        var isEmpty = false;
+        WithData(name, data => isEmpty = !Directory.EnumerateFileSystemEntries(data).Any());
+        return isEmpty;
     }
 
     /// <summary>Fills an empty volume. It receives either the whole archive or nothing.</summary>
@@ -58,7 +66,7 @@ public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, Cop
             staged.Stage(
                 content =>
                 {
-                    Extract(archive, DescriptorPath(content), Path.GetDirectoryName(data)!, name);
+                    Extract(archive, DescriptorPath(content), Path.GetDirectoryName(data)!, $"volume {name}", ids);
                     if (OverlayMount.IsMountPoint(data))
                     {
                         var size = TreeWalk.Measure(DescriptorPath(content), cancellation).Size;
@@ -75,7 +83,7 @@ public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, Cop
     public void Fill(IncomingCopy copy, Stream archive) =>
         copy.Fill(data =>
         {
-            Extract(archive, data, data, copy.Name);
+            Extract(archive, data, data, $"volume {copy.Name}", ids);
 
             // The sender may still find that the archive was damaged.
             archive.CopyTo(Stream.Null);
@@ -85,9 +93,9 @@ public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, Cop
     internal void Receive(IncomingCopy copy, Stream tree, CancellationToken cancellation) => copy.Receive(tree, ids, cancellation);
 
     /// <param name="disk">A directory on the file system of <paramref name="into"/>.</param>
-    private void Extract(Stream archive, string into, string disk, string name)
+    internal static void Extract(Stream archive, string into, string disk, string what, IdMap ids)
     {
-        var reserve = new DiskReserve(disk, DiskSpace.Of, $"volume {name}");
+        var reserve = new DiskReserve(disk, DiskSpace.Of, what);
         using var writeBack = new WriteBack(disk);
         var options = new ExtractOptions
         {

@@ -68,6 +68,8 @@ public sealed partial class VolumeStore
     /// <summary>The volume of each folder that <see cref="TemporaryCopies"/> has. It can move, but cannot be removed.</summary>
     internal ConcurrentDictionary<string, string> BackupCopies { get; } = [];
 
+    internal string Root => _root;
+
     public VolumeRecord? Find(string name) => _volumes.GetValueOrDefault(name);
 
     public string DataPath(string name) => Path.Combine(_root, name, DataName);
@@ -196,7 +198,7 @@ public sealed partial class VolumeStore
         lock (_lock)
         {
             var folders = Directory.GetDirectories(_root, $"{AsidePrefix}*").Concat(All.Select(volume => Path.Combine(_root, volume.Name)));
-            copies = [.. folders.Where(Directory.Exists).SelectMany(Directory.GetDirectories).Where(OwnNames.IsBackupCopy)];
+            copies = [.. folders.Append(_root).Where(Directory.Exists).SelectMany(Directory.GetDirectories).Where(OwnNames.IsBackupCopy)];
         }
 
         copies.FindAll(folder => !BackupCopies.ContainsKey(folder)).ForEach(Tree.Delete);

@@ -117,12 +117,24 @@ public sealed class TreeArchiver
     /// </summary>
     /// <param name="changed">Receives the path of each member that changed while it was read.</param>
     internal static void WriteLive(SafeFileHandle folder, Stream output, IdMap ids, Action<byte[]> changed, bool skipsHoles = false) =>
-        new TreeArchiver(new TarWriter(output), WhiteoutForm.Literal, ids)
+        WriteLive(folder, ([(byte)'.'], [(byte)'.']), output, ids, changed, skipsHoles, skips: null);
+
+    /// <param name="root">A member of the directory or ".", and its name in the archive.</param>
+    internal static void WriteLive(
+        SafeFileHandle folder,
+        (byte[] Name, byte[] AsName) root,
+        Stream output,
+        IdMap ids,
+        Action<byte[]> changed,
+        bool skipsHoles,
+        Func<byte[], bool, bool>? skips
+    ) =>
+        new TreeArchiver(new TarWriter(output), WhiteoutForm.Literal, ids, skips)
         {
             _includeAcls = ids.IsNone,
             _changed = changed,
             _skipsHoles = skipsHoles,
-        }.WriteRoot(folder, [(byte)'.'], [(byte)'.']);
+        }.WriteRoot(folder, root.Name, root.AsName);
 
     private void WriteRoot(SafeFileHandle folder, byte[] name, byte[] asName)
     {

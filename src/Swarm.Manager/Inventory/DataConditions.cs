@@ -18,14 +18,10 @@ internal static class DataConditions
         let remedy = string.Join(", or ", starts.Append(item.Kind == DataKind.Repository ? "push its images again" : "deploy it again"))
         select Condition.Failure(Topic, item.Id, $"no running node has all of {item.Description}", remedy) with
         {
-            IsWarning = IsOnlyForRollbacks(data.View, item),
+            IsWarning = item.Kind != DataKind.Repository && !data.IsInUse(item),
         };
 
     private static bool IsLost(StoreView view, IEnumerable<string> holders) => !holders.Any(id => DataItem.IsInReach(view, id));
-
-    private static bool IsOnlyForRollbacks(StoreView view, DataItem item) =>
-        item.Kind != DataKind.Repository
-        && !item.Users.Any(user => user.Revisions.Contains(view.Services.FindByName(user.Service)!.History.Current));
 
     private static IEnumerable<Condition> OfRestore(StoreView view) =>
         from data in view.Cluster?.AwaitedData ?? []
@@ -33,7 +29,7 @@ internal static class DataConditions
         select Condition.Failure(
             Topic,
             data.Reference,
-            $"service {data.Service} waits for {data.Reference}, which was not in the backup",
+            $"service {data.Service} waits for {data.Reference}, which was not restored",
             data.Remedy
         );
 }

@@ -20,7 +20,8 @@ internal sealed partial class DataInventory(StoreView view)
 
     internal VolumeMap Map { get; } = new(view);
 
-    internal IEnumerable<DataItem> All => [.. Volumes(), .. LocalVolumes(), .. AnonymousVolumes(), .. BindMounts(), .. Content()];
+    internal IEnumerable<DataItem> All =>
+        [.. Volumes(), .. WithBackups([.. LocalVolumes(), .. AnonymousVolumes(), .. BindMounts()]), .. Content()];
 
     /// <summary>What revisions need of each named volume, by its name.</summary>
     internal ILookup<string, Need> VolumeNeeds =>

@@ -13,7 +13,7 @@ internal sealed class InventoryControl(IObjectStore store)
             cancellation
         );
 
-    /// <summary>Does nothing for a volume that the inventory does not list.</summary>
+    /// <summary>Does nothing for a volume or a path that the inventory does not list.</summary>
     internal Task RecordVolumeAsync(string name, string nodeId, VolumeBackup backup, CancellationToken cancellation) =>
         UpdateAsync(
             view =>
@@ -36,7 +36,33 @@ internal sealed class InventoryControl(IObjectStore store)
                     return node with { LocalVolumes = node.LocalVolumes.Replace(local, local with { BackedUpAt = backup.At }) };
                 }
 
-                return null;
+                return WithBackup(
+                    view,
+                    new NodeDataBackup
+                    {
+                        Name = name,
+                        NodeId = nodeId,
+                        At = backup.At,
+                    }
+                );
+            },
+            cancellation
+        );
+
+    /// <summary>Lets the tasks that wait for some data start on the node that has got its backup, even if that had no files.</summary>
+    /// <param name="reference">NAME@HOST, with the host name that the backup has.</param>
+    internal Task RecordRestoreAsync(string reference, string node, CancellationToken cancellation) =>
+        UpdateAsync(
+            view =>
+            {
+                var (all, nodeId) = (view.Cluster!.AwaitedData, Volumes.Moves.VolumeControl.NodeOf(view, node).Id);
+                var meant = all.Where(data => data.Reference == reference).ToList();
+                return meant.Count == 0
+                    ? null
+                    : view.Cluster with
+                    {
+                        AwaitedData = [.. all.Except(meant), .. meant.Select(data => data with { NodeId = nodeId })],
+                    };
             },
             cancellation
         );
@@ -80,6 +106,19 @@ internal sealed class InventoryControl(IObjectStore store)
             },
             cancellation
         );
+    }
+
+    /// <summary>Also forgets the backups of data that has left the inventory.</summary>
+    private static Cluster? WithBackup(StoreView view, NodeDataBackup saved)
+    {
+        var listed = new DataInventory(view).All.SelectMany(item => item.Holders, (item, nodeId) => (item.Name, nodeId)).ToHashSet();
+        if (!listed.Remove((saved.Name, saved.NodeId)))
+        {
+            return null;
+        }
+
+        var others = view.Cluster!.NodeDataBackups.Where(other => listed.Contains((other.Name, other.NodeId)));
+        return view.Cluster with { NodeDataBackups = [.. others.Append(saved).TakeLast(NodeDataBackup.MaxPerCluster)] };
     }
 
     /// <param name="reference">NAME, or NAME@HOST with the host name that the backup has.</param>

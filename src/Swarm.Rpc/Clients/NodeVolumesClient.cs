@@ -31,6 +31,13 @@ public sealed class NodeVolumesClient(RpcChannels channels, string address, stri
     public Task ImportAsync(VolumeImport import, Stream archive, CancellationToken cancellation) =>
         CallAsync(VolumeMethods.Import, import, archive, Stream.Null, cancellation);
 
+    public async Task<bool> TryFillAsync(DataFill fill, Stream archive, CancellationToken cancellation)
+    {
+        using var answer = new MemoryStream();
+        await CallAsync(VolumeMethods.Fill, fill, archive, answer, cancellation);
+        return answer.ToArray() is [1];
+    }
+
     public Task ExportAsync(VolumeExport export, Stream archive, CancellationToken cancellation) =>
         CallAsync(VolumeMethods.Export, export, Stream.Null, archive, cancellation);
 

@@ -21,6 +21,9 @@ internal sealed partial class RpcCalls
         Duplex(VolumeMethods.Export, CallPolicy.Manager, (_, messages, call) =>
             ByteCall.AnswerAsync<VolumeExport>(messages, (export, _, output, token) => Volumes.ExportAsync(export, output, token), call)
         );
+        Duplex(VolumeMethods.Fill, CallPolicy.Manager, (_, messages, call) =>
+            ByteCall.AnswerAsync<DataFill>(messages, FillDataAsync, call)
+        );
         Duplex(VolumeMethods.Send, CallPolicy.Node, (caller, messages, call) =>
             ByteCall.AnswerAsync<VolumePull>(
                 messages,
@@ -28,6 +31,12 @@ internal sealed partial class RpcCalls
                 call
             )
         );
+    }
+
+    private async Task FillDataAsync(DataFill fill, Stream archive, Stream answer, CancellationToken cancellation)
+    {
+        var isFilled = await Volumes.TryFillAsync(fill, archive, cancellation);
+        await answer.WriteAsync(new[] { Convert.ToByte(isFilled) }, cancellation);
     }
 
     private async Task<CopyChanged> ChangeCopyAsync(CopyChange change, CancellationToken cancellation)

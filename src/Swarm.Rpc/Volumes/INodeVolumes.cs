@@ -27,7 +27,11 @@ public interface INodeVolumes
     /// <summary>Makes a whole incoming copy from a tar archive. An archive without bytes gives an empty copy.</summary>
     Task ImportAsync(VolumeImport import, Stream archive, CancellationToken cancellation);
 
-    /// <summary>Writes a volume as a tar archive.</summary>
+    /// <summary>Fills a volume or a path from a tar archive. Returns false, and changes nothing, if it has files.</summary>
+    Task<bool> TryFillAsync(DataFill fill, Stream archive, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.FailedPrecondition, "this node restores no local data");
+
+    /// <summary>Writes a volume or a path as a tar archive. One that does not exist is <see cref="RpcStatus.NotFound"/>.</summary>
     Task ExportAsync(VolumeExport export, Stream archive, CancellationToken cancellation);
 
     Task ChangeAsync(CopyChange change, CancellationToken cancellation);

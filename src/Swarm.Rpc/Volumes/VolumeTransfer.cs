@@ -175,6 +175,30 @@ public sealed record VolumeImport
 }
 
 [MessagePackObject]
+public sealed record DataFill
+{
+    /// <summary>A volume, which is created if it does not exist, or an absolute path.</summary>
+    [Key(0)]
+    public string Name { get; init; } = "";
+
+    [Key(1)]
+    public ImmutableSortedDictionary<string, string> Labels { get; init; } =
+        ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
+
+    /// <summary>The identity of the data in the backup, or empty.</summary>
+    [Key(2)]
+    public string DataId { get; init; } = "";
+
+    /// <summary>Whether the volume must exist with driver options.</summary>
+    [Key(3)]
+    public bool NeedsDevice { get; init; }
+
+    /// <summary>Whether the node only says if it would take an archive.</summary>
+    [Key(4)]
+    public bool IsDryRun { get; init; }
+}
+
+[MessagePackObject]
 public sealed record VolumeExport
 {
     [Key(0)]

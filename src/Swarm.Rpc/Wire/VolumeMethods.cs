@@ -17,6 +17,7 @@ internal static class VolumeMethods
     internal static readonly RpcMethod<OpaqueBytes, OpaqueBytes> Send = Bytes("Send");
     internal static readonly RpcMethod<OpaqueBytes, OpaqueBytes> Import = Bytes("Import");
     internal static readonly RpcMethod<OpaqueBytes, OpaqueBytes> Export = Bytes("Export");
+    internal static readonly RpcMethod<OpaqueBytes, OpaqueBytes> Fill = Bytes("Fill");
 
     private static RpcMethod<OpaqueBytes, OpaqueBytes> Bytes(string name) =>
         new(MethodType.DuplexStreaming, Service, name, Marshallers.Opaque, Marshallers.Opaque);

@@ -20,7 +20,11 @@ public sealed class LostMachineTests
               app: {<<: *box, build: ., volumes: ["./site:/site:ro", "db:/db", "/srv/dumps:/dumps"]}
               kept: {<<: *box, image: busybox, volumes: ["/srv/kept:/v"]}
               lost: {<<: *box, image: busybox, volumes: ["/srv/lost:/v"]}
-              pair: {<<: *box, image: busybox, volumes: ["uploads:/v", "/srv/both:/b"], deploy: {<<: *on, replicas: 2}}
+              pair:
+                <<: *box
+                image: busybox
+                volumes: ["uploads:/v", "/srv/both:/b"]
+                deploy: {replicas: 2, placement: {constraints: [node.role==worker], max_replicas_per_node: 1}}
               far: {image: registry.invalid/far, deploy: {replicas: 0}}
             volumes: {db: , uploads: }
             END
@@ -36,15 +40,13 @@ public sealed class LostMachineTests
             "/srv/dumps"
         );
         await lab.RunAsync("swarm service scale shop_pair=0");
-        var first = await lab.RunAsync("swarm backup b/ --all --keep 1");
-        Assert.Contains("not saved: bind mount /srv/both@w1", first);
+        const string set = "swarm backup b/ --all --keep 1 --exclude /srv/lost --exclude /srv/both --exclude shop_uploads@w1";
+        var first = await lab.RunAsync(set);
         Assert.Contains("from their registries: registry.invalid/far", first);
         await lab.RunAsync("swarm service scale -d shop_pair=2");
-        Assert.Contains("not saved: bind mount /srv/lost@w1 of service shop_lost", first);
-        Assert.Contains("not saved: local volume shop_uploads@w1", first);
 
         // The state alone follows at once, and must not take the name of the set.
-        Assert.Contains(", 0 new (", await lab.RunAsync("swarm backup b/ --all --keep 1; swarm backup b/ --keep 1"));
+        Assert.Contains(", 0 new (", await lab.RunAsync($"{set}; swarm backup b/ --keep 1"));
         Assert.Matches("shop_db .* backup, ", await lab.RunAsync("swarm node data w1"));
         await lab.ExpectAsync(
             "swarm backup b/ --volume shop_db --keep 1; swarm backup b/ --keep 1; swarm restore b/ --all --verify",
@@ -54,11 +56,10 @@ public sealed class LostMachineTests
         await lab.UpAsync(managers: 1, workers: 1);
         await lab.RunAsync($"cd {lab.Lab.Paths("w1").Data}/machine; mkdir -p srv/kept srv/lost/lost+found; echo survived >srv/kept/f");
         Assert.Contains("service shop_lost waits for /srv/lost@w1", await lab.RunAsync("swarm restore b/ --all"));
-        await lab.RunAsync("swarm volume recover /srv/dumps --empty");
         await lab.ExpectAsync("swarm exec shop_app sh -c 'cat /mark /db/f; wc -c </site/large'", "built\norder\n200000");
         await lab.ExpectAsync("swarm exec shop_kept cat /v/f", "survived");
         await lab.ExpectAsync("swarm stack ps --no-trunc shop", "waits for /srv/lost@w1", "waits for shop_uploads@w1");
-        await lab.ExpectAsync("swarm node ls", "which was not in the backup");
+        await lab.ExpectAsync("swarm node ls", "which was not restored");
         Assert.Contains("has no files in /srv/lost", (await lab.TryAsync("swarm volume recover /srv/lost --existing --node w1")).Output);
         await lab.RunAsync(
             $"""
@@ -66,7 +67,7 @@ public sealed class LostMachineTests
             swarm volume recover shop_uploads@w1 --empty; swarm volume recover /srv/both --empty
             """
         );
-        await lab.ExpectAsync("swarm service ls --format '{{.Name}} {{.Replicas}}'", "shop_lost 1/1", "shop_pair 2/2");
+        await lab.ExpectAsync("swarm service ls --format '{{.Name}} {{.Replicas}}'", "shop_lost 1/1", "shop_pair 1/2");
 
         // The restore has brought the tag back, and the service keeps its image when that is gone too.
         const string image = "swarm service inspect shop_app --format '{{.Spec.TaskTemplate.ContainerSpec.Image}}'";

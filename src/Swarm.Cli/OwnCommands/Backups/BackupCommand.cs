@@ -15,11 +15,17 @@ internal sealed class BackupCommand(Cli cli)
     private readonly Option<bool> _list = new("--list") { Description = "List the backups at the location instead" };
     private readonly Option<bool> _pause = new("--pause")
     {
-        Description = "Save a volume as it is at one moment, for which its containers freeze",
+        Description = "Save data as it is at one moment, for which its containers freeze (default)",
     };
+    private readonly Option<bool> _noPause = new("--no-pause") { Description = "Freeze nothing. Files may then be of different moments" };
     private readonly Option<bool> _all = new("--all")
     {
-        Description = "Save a set: the state, the volumes of services, sent files and own images. Implies --pause",
+        Description = "Save a set: the state, and everything that `swarm node data` lists",
+    };
+    private readonly Option<string[]> _excluded = new("--exclude")
+    {
+        Description = "With --all: leave out this volume or path, on all nodes or as NAME@NODE (repeatable)",
+        HelpName = "name",
     };
     private readonly Option<string?> _pauseLimit = new("--pause-limit")
     {
@@ -28,7 +34,7 @@ internal sealed class BackupCommand(Cli cli)
     };
     private readonly Option<string[]> _volumes = new("--volume")
     {
-        Description = "Back up this volume instead of the cluster's state. A manager finds it on any node (repeatable)",
+        Description = "Back up this volume or path instead of the state. A manager finds it on any node (repeatable)",
         HelpName = "name",
     };
     private readonly Option<int?> _keep = new("--keep")
@@ -44,8 +50,10 @@ internal sealed class BackupCommand(Cli cli)
         {
             one._arguments.Location,
             one._all,
+            one._excluded,
             one._volumes,
             one._pause,
+            one._noPause,
             one._pauseLimit,
             one._keep,
             one._list,
@@ -70,25 +78,30 @@ internal sealed class BackupCommand(Cli cli)
         }
 
         using var client = cli.Connect(parsed);
-        var (isAll, pause) = (parsed.GetValue(_all), parsed.GetValue(_all) || parsed.GetValue(_pause));
-        var sources = await SourcesAsync(new VolumeSources(client, cli.Error), parsed, cancellation);
+        var (isAll, references) = (parsed.GetValue(_all), parsed.GetValue(_volumes) ?? []);
+        var sources = await new VolumeSources(client, cli.Error).FindAsync(references, cancellation);
         string? cluster = null;
-        if (isAll || sources.Count == 0)
+        if (sources.Count == 0)
         {
             cluster = Units.ShortId((await client.JsonAsync(HttpMethod.Get, "/swarm", cancellation)).GetProperty("ID").GetString()!);
         }
 
         var passphrase = await _arguments.PassphraseAsync(parsed, isNew: true, cancellation);
         await location.CheckAsync(cancellation);
-        var groups = new GroupBackup(cli, client, location, passphrase) { Pause = pause, PauseLimit = PauseLimitOf(parsed) };
-        var run = new BackupRun(cli, client, location, passphrase, groups) { File = file, Keep = parsed.GetValue(_keep) };
+        var writer = new BackupWriter(
+            location,
+            passphrase,
+            file is null ? null : Path.GetFullPath(parsed.GetRequiredValue(_arguments.Location))
+        );
+        var groups = new GroupBackup(cli, client, writer) { Pause = !parsed.GetValue(_noPause), PauseLimit = PauseLimitOf(parsed) };
+        var run = new BackupRun(cli, client, location, passphrase, writer) { Groups = groups, Keep = parsed.GetValue(_keep) };
         if (cluster is null)
         {
-            await run.SaveVolumesAsync(sources, cancellation);
+            await run.SaveVolumesAsync(references, sources, cancellation);
         }
         else if (isAll)
         {
-            await run.SaveSetAsync(cluster, sources, cancellation);
+            await run.SaveSetAsync(cluster, parsed.GetValue(_excluded) ?? [], cancellation);
         }
         else
         {
@@ -99,16 +112,22 @@ internal sealed class BackupCommand(Cli cli)
     private string? MistakeIn(ParseResult parsed, bool isFile)
     {
         var (volumes, keep, isAll) = (parsed.GetValue(_volumes)?.Distinct().Count() ?? 0, parsed.GetValue(_keep), parsed.GetValue(_all));
-        var (pause, hasLimit) = (parsed.GetValue(_pause), parsed.GetValue(_pauseLimit) is not null);
+        var (pause, noPause, hasLimit) = (parsed.GetValue(_pause), parsed.GetValue(_noPause), parsed.GetValue(_pauseLimit) is not null);
+
+        // Such a word is more likely meant as a subcommand, or as the name of a volume.
+        var word = parsed.GetRequiredValue(_arguments.Location);
+        var isNewWord = isFile && word.IndexOfAny(['/', '.']) < 0 && !File.Exists(word);
         return volumes switch
         {
             _ when keep < 1 => "--keep must be at least 1",
             > 0 when isAll => "--all and --volume exclude each other",
-            0 when pause && !isAll => "--pause needs --volume",
-            _ when hasLimit && !pause && !isAll => "--pause-limit needs --pause or --all",
+            _ when parsed.GetValue(_excluded) is [_, ..] && !isAll => "--exclude needs --all",
+            0 when (pause || noPause || hasLimit) && !isAll => "--pause, --no-pause and --pause-limit need --volume or --all",
+            _ when noPause && (pause || hasLimit) => "--no-pause excludes --pause and --pause-limit",
             _ when hasLimit && PauseLimitOf(parsed) is null => "--pause-limit must be a duration of at least 1s, such as 90s or 5m",
             _ when isFile && (keep is not null || volumes > 1 || isAll || parsed.GetValue(_list)) =>
                 "--keep, --list and several volumes need a folder, a bucket or a registry: end the name of a new folder with /",
+            _ when isNewWord => $"backup has no subcommands: write ./{word} for a file of that name, or LOCATION --list to list backups",
             _ => null,
         };
     }
@@ -118,29 +137,12 @@ internal sealed class BackupCommand(Cli cli)
             ? TimeSpan.FromSeconds(seconds)
             : null;
 
-    private async Task<List<VolumeSource>> SourcesAsync(VolumeSources finder, ParseResult parsed, CancellationToken cancellation)
-    {
-        if (parsed.GetValue(_all))
-        {
-            return await finder.AllAsync(cancellation);
-        }
-
-        List<VolumeSource> sources = [];
-        foreach (var volume in parsed.GetValue(_volumes) ?? [])
-        {
-            sources.Add(await finder.FindAsync(volume, cancellation));
-        }
-
-        await finder.WarnOfMissingAsync(parsed.GetValue(_pause) ? sources : [], cancellation);
-        return [.. sources.DistinctBy(source => (source.Name, source.NodeId))];
-    }
-
     private async Task ListAsync(BackupLocation location, CancellationToken cancellation)
     {
         var table = new TextTable("NAME", "CONTENT", "ORIGIN", "CREATED");
         foreach (var one in (await location.ListAsync(cancellation)).Where(name => name.Blob is null))
         {
-            table.Add($"{one}", one.Volume is null ? "cluster" : $"volume {one.Volume}", one.Origin, $"{one.Time:u}");
+            table.Add($"{one}", one.Volume is null ? "cluster" : BackupInfo.SubjectOf(one.Volume), one.Origin, $"{one.Time:u}");
         }
 
         table.Write(cli.Out);

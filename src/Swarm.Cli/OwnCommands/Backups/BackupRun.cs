@@ -6,120 +6,138 @@ using Swarm.Cli.Backups;
 namespace Swarm.Commands.Backups;
 
 /// <summary>Writes the files of one `swarm backup`, tells the inventory, and deletes the backups that are surplus then.</summary>
-internal sealed class BackupRun(Cli cli, EngineClient client, BackupLocation location, string passphrase, GroupBackup groups)
+internal sealed class BackupRun(Cli cli, EngineClient client, BackupLocation location, string passphrase, BackupWriter writer)
 {
-    /// <summary>Set if the user has named a single file.</summary>
-    public required string? File { get; init; }
+    private readonly VolumeSources _finder = new(client, TextWriter.Null);
+
+    public required GroupBackup Groups { get; init; }
 
     public required int? Keep { get; init; }
 
     public async Task SaveStateAsync(string cluster, CancellationToken cancellation)
     {
-        var state = await client.SaveStateAsync(cancellation);
-        var name = await StoreAsync(state, new BackupInfo(cli.Time.GetUtcNow(), Origin: cluster), cancellation);
-        await DeleteAsync(cluster, (retention, keep) => retention.AfterSingle(name, keep, []), cancellation);
+        var name = await StoreAsync(await client.SaveStateAsync(cancellation), new BackupInfo(default, Origin: cluster), cancellation);
+        await DeleteAsync(cluster, (retention, keep) => retention.AfterSingle(name, keep), cancellation);
     }
 
-    public async Task SaveVolumesAsync(List<VolumeSource> sources, CancellationToken cancellation)
+    /// <param name="references">What the user has written, by which a volume that moves is found again.</param>
+    public async Task SaveVolumesAsync(string[] references, List<VolumeSource> sources, CancellationToken cancellation)
     {
-        var began = (await InventoryAsync(cancellation))?.Now;
-        foreach (var group in GroupsOf(sources))
+        var report = Reporter((await InventoryAsync(cancellation))?.Now, cancellation);
+        var backup = new DataBackup(cli, Groups, () => _finder.FindAsync(references, cancellation), report) { IsOfSet = false };
+        var saved = await backup.SaveAsync(sources, cancellation);
+        if (saved.Select(outcome => outcome.Error).OfType<string>().Distinct().ToList() is [_, ..] errors)
         {
-            var names = await SaveAsync(group, began, isOfSet: false, cancellation);
-            List<string?> reserved = [];
-            if (began is not null && Keep is not null)
-            {
-                reserved.AddRange((await InventoryAsync(cancellation))?.Data.Select(entry => entry.SetFile) ?? []);
-            }
-
-            await DeleteAsync(
-                group[0].Origin.Owner,
-                (retention, keep) => names.SelectMany(name => retention.AfterSingle(name, keep, reserved)),
-                cancellation
-            );
+            throw new CommandException(string.Join('\n', errors));
         }
+
+        await DeleteAsync(
+            sources[0].Origin.Owner,
+            (retention, keep) => saved.SelectMany(outcome => retention.AfterSingle(outcome.File!, keep)),
+            cancellation
+        );
     }
 
-    /// <summary>Saves as much as it can: one lost node must not cost the night's backups of all others.</summary>
-    public async Task SaveSetAsync(string cluster, List<VolumeSource> sources, CancellationToken cancellation)
+    /// <summary>Saves as much as it can, and then fails if anything is missing that the user has not excluded.</summary>
+    public async Task SaveSetAsync(string cluster, string[] exclusions, CancellationToken cancellation)
     {
-        var began = (await client.TryDataAsync(cancellation))?.Now;
-        var volumes = sources.ToDictionary(source => source.Id, _ => "");
-        foreach (var group in GroupsOf(sources))
-        {
-            try
-            {
-                foreach (var (source, file) in group.Zip(await SaveAsync(group, began, isOfSet: true, cancellation)))
-                {
-                    volumes[source.Id] = $"{file}";
-                }
-            }
-            catch (Exception e) when (e is IOException or EngineClientException)
-            {
-                await cli.Error.WriteLineAsync($"ERROR: {e.Message}");
-            }
-        }
-
-        var (state, data, info) = await SaveContentAsync(cluster, volumes, cancellation);
-        var name = await StoreAsync(state, info with { Created = cli.Time.GetUtcNow() }, cancellation);
-        await LeaveSecondAsync(name.Time, cancellation);
+        var report = Reporter((await client.TryDataAsync(cancellation))?.Now, cancellation);
+        List<VolumeSource> excluded = [];
+        var backup = new DataBackup(cli, Groups, FindAsync, report) { IsOfSet = true };
+        var saved = (await backup.SaveAsync(await FindAsync(), cancellation)).FindAll(outcome =>
+            (outcome.File, outcome.Error) != (null, null)
+        );
+        var (state, data, info) = await SaveContentAsync(Describe(cluster, saved), cancellation);
+        var lost = LostContent(data, info);
+        var omitted = excluded.Select(source => $"{source.Reference}, which was excluded").Concat(lost);
+        var name = await StoreAsync(state, info with { Omitted = [.. omitted] }, cancellation);
         if (data?.OutsideImages is [_, ..] images)
         {
             await cli.Out.WriteLineAsync($"A restore needs these images from their registries: {string.Join(", ", images)}");
         }
 
-        foreach (var omitted in info.Omitted!)
+        foreach (
+            var idle in exclusions.Where(text =>
+                !excluded.Exists(source => source.IsCalled(text)) && !lost.Exists(what => Names(what, text))
+            )
+        )
         {
-            await cli.Error.WriteLineAsync($"WARNING: not saved: {omitted}");
+            await cli.Error.WriteLineAsync($"WARNING: --exclude {idle} matches nothing that `swarm node data` lists");
         }
 
-        if (data is not null && !info.Blobs!.ContainsValue(""))
+        var hasContent = data is not null && !info.Blobs!.ContainsValue("");
+        List<string> failures =
+        [
+            .. saved.Where(outcome => outcome.File is null).Select(outcome => $"{outcome.Source.Reference}: {outcome.Error}"),
+            .. lost.Where(what => !exclusions.Any(text => Names(what, text))),
+            .. data is null || hasContent ? [] : new[] { "some images or sent files" },
+        ];
+        if (hasContent)
         {
-            await RecordAsync(new SavedData(data.Now, IsComplete: !volumes.ContainsValue("")), cancellation);
+            await RecordAsync(new SavedData(data!.Now, IsComplete: failures.Count == 0), cancellation);
         }
 
-        if (sources.FindAll(source => volumes[source.Id].Length == 0) is [_, ..] failed)
+        if (failures.Count > 0)
         {
-            throw new CommandException(
-                $"the backups of these volumes have failed: {string.Join(", ", failed.Select(source => source.Name))}"
-            );
+            failures.ForEach(failure => cli.Error.WriteLine($"ERROR: not saved: {failure}"));
+            throw new CommandException("the set is incomplete: repair what it lacks, or leave that out with --exclude NAME");
         }
 
-        if (info.Members().Contains(""))
-        {
-            throw new CommandException("the backups of some images or sent files have failed");
-        }
+        await DeleteSetsAsync(name, data!, cancellation);
 
-        await DeleteAsync(cluster, (retention, keep) => retention.AfterSet(name, keep), cancellation);
+        async Task<List<VolumeSource>> FindAsync()
+        {
+            var all = await _finder.AllAsync(cancellation);
+            excluded = all.FindAll(source => exclusions.Any(source.IsCalled));
+            return [.. all.Except(excluded)];
+        }
     }
 
-    /// <summary>Names count whole seconds. A command that followed a set within the same one would overwrite files of that set.</summary>
-    private async Task LeaveSecondAsync(DateTimeOffset time, CancellationToken cancellation)
+    private static BackupInfo Describe(string cluster, List<SavedSource> saved)
     {
-        while (cli.Time.GetUtcNow() is var now && now.ToUnixTimeSeconds() == time.ToUnixTimeSeconds())
+        var members = saved.ConvertAll(outcome => new SetMember(outcome.Source.Name, outcome.Source.Node, $"{outcome.File}", outcome.Freeze)
         {
-            await Task.Delay(TimeSpan.FromMilliseconds(1000 - now.Millisecond), cli.Time, cancellation);
-        }
+            VolumeId = outcome.Source is { Id.Length: > 0, Users.Count: > 0 } owned ? owned.Id : null,
+            IsAnonymous = outcome.Source.IsAnonymous,
+            HasDriverOptions = outcome.Source.HasDriverOptions,
+            IsUnwritten = outcome.Source.IsUnwritten,
+        });
+        return new BackupInfo(default, Origin: cluster)
+        {
+            Data = members,
+            Volumes = members.Where(member => member.VolumeId is not null).ToDictionary(member => member.VolumeId!, member => member.File),
+        };
     }
+
+    /// <summary>A part that the cluster has lost is in the set if an earlier one has left it at the location.</summary>
+    private static List<string> LostContent(DataList? data, BackupInfo set)
+    {
+        if (data is null)
+        {
+            return ["images, large sent files and all data that does not stay with a task, because this manager does not list them"];
+        }
+
+        var lacksParts = set.Content!.Blobs.Any(blob => !set.Blobs!.ContainsKey(blob.Digest));
+        return [.. data.Stranded.Where(_ => lacksParts).Select(what => $"the parts of {what} that neither a node nor the location has")];
+    }
+
+    private static bool Names(string description, string name) =>
+        new[] { "files", "image", "repository" }.Any(kind =>
+            description.StartsWith($"the parts of {kind} {name} ", StringComparison.Ordinal)
+        );
 
     /// <summary>Begins again if the registry deletes an image meanwhile, because the state that was read may still need it.</summary>
-    private async Task<(byte[] State, DataList? Data, BackupInfo Info)> SaveContentAsync(
-        string cluster,
-        Dictionary<string, string> volumes,
-        CancellationToken cancellation
-    )
+    private async Task<(byte[] State, DataList? Data, BackupInfo Info)> SaveContentAsync(BackupInfo info, CancellationToken cancellation)
     {
         const int maxAttempts = 10;
-        var saver = new ContentBackup(cli, location, passphrase, cluster);
+        var saver = new ContentBackup(cli, location, passphrase, info.Origin!);
         for (var attempt = 1; ; attempt++)
         {
             // Content is stored before a service names it, so a list that is newer than the state has all that the state needs.
             var state = await client.SaveStateAsync(cancellation);
-            var data = await client.TryDataAsync(cancellation);
-            var info = new BackupInfo(default, Origin: cluster) { Volumes = volumes, Omitted = OmittedFrom(data, volumes) };
-            if (data is null)
+            if (await client.TryDataAsync(cancellation) is not { } data)
             {
-                return (state, data, info);
+                return (state, null, info);
             }
 
             var content = await client.ContentAsync(cancellation);
@@ -131,24 +149,6 @@ internal sealed class BackupRun(Cli cli, EngineClient client, BackupLocation loc
             await cli.Out.WriteLineAsync("Reading the state again, because the registry has deleted an image meanwhile");
         }
     }
-
-    private static List<string> OmittedFrom(DataList? data, Dictionary<string, string> volumes)
-    {
-        if (data is null)
-        {
-            return ["images, large sent files and all data that does not stay with a task, because this manager does not list them"];
-        }
-
-        var left =
-            from entry in data.Data
-            where !entry.IsOnManagers && !volumes.ContainsKey(entry.ID)
-            let users = string.Concat(entry.NeededBy.Take(1).Select(need => $" of service {need.Service}"))
-            select $"{entry.Kind} {entry.Name}@{entry.Node}{users}";
-        return [.. left.Distinct(), .. data.Stranded.Select(name => $"the parts of {name} that neither a node nor the location has")];
-    }
-
-    private IEnumerable<List<VolumeSource>> GroupsOf(List<VolumeSource> sources) =>
-        UserGroups.Of(sources, source => source.Users.Where(_ => groups.Pause).Select(user => $"{user}@{source.NodeId}"));
 
     /// <summary>Volumes can also be saved on a worker, and without a quorum.</summary>
     private async Task<DataList?> InventoryAsync(CancellationToken cancellation)
@@ -164,42 +164,29 @@ internal sealed class BackupRun(Cli cli, EngineClient client, BackupLocation loc
     }
 
     /// <param name="began">The manager's time, or <c>null</c> if there is no inventory to tell.</param>
-    private async Task<List<BackupName>> SaveAsync(
-        List<VolumeSource> group,
-        DateTimeOffset? began,
-        bool isOfSet,
-        CancellationToken cancellation
-    )
-    {
-        if (group.Find(source => source.Obstacle is not null) is { } unreadable)
+    private Func<VolumeSource, BackupName, long, Task> Reporter(DateTimeOffset? began, CancellationToken cancellation) =>
+        async (source, name, size) =>
         {
-            throw new IOException(unreadable.Obstacle);
-        }
-
-        var now = cli.Time.GetUtcNow();
-        var names = group.ConvertAll(source => new BackupName(source.Name, now, $"{source.Origin}"));
-        var sizes = await groups.SaveAsync(group, names.ConvertAll(FileOf), now, cancellation);
-        foreach (var (source, name, size) in group.Zip(names, sizes))
-        {
-            await cli.Out.WriteLineAsync($"Saved {FileOf(name)} ({HumanSize.Format(size)})");
+            await cli.Out.WriteLineAsync($"Saved {writer.FileOf(name)} ({HumanSize.Format(size)})");
             if (began is { } at)
             {
-                await RecordAsync(new SavedData(at, source.Name, source.NodeId, source.Data.Id, isOfSet ? $"{name}" : null), cancellation);
+                await RecordAsync(new SavedData(at, source.Name, source.NodeId, source.Data.Id), cancellation);
             }
-        }
-
-        return names;
-    }
+        };
 
     private async Task<BackupName> StoreAsync(byte[] state, BackupInfo info, CancellationToken cancellation)
     {
-        var name = new BackupName(null, info.Created, info.Origin!);
-        var size = await location.StoreAsync(
-            FileOf(name),
-            output => BackupFile.WriteAsync(output, passphrase, info, plain => plain.WriteAsync(state, cancellation).AsTask()),
+        var name = BackupName.New(null, cli.Time.GetUtcNow(), info.Origin!);
+        var size = await writer.WriteAsync(
+            name,
+            info with
+            {
+                Created = name.Time,
+            },
+            plain => plain.WriteAsync(state, cancellation).AsTask(),
             cancellation
         );
-        await cli.Out.WriteLineAsync($"Saved {FileOf(name)} ({HumanSize.Format(size)})");
+        await cli.Out.WriteLineAsync($"Saved {writer.FileOf(name)} ({HumanSize.Format(size)})");
         return name;
     }
 
@@ -215,6 +202,24 @@ internal sealed class BackupRun(Cli cli, EngineClient client, BackupLocation loc
         }
     }
 
+    private async Task DeleteSetsAsync(BackupName saved, DataList data, CancellationToken cancellation)
+    {
+        if (Keep is null)
+        {
+            return;
+        }
+
+        var (copies, silent) = await client.ClusterVolumesAsync(withSizes: false, cancellation);
+        await DeleteAsync(saved.Origin, (retention, keep) => retention.AfterSet(saved, keep, MayExist), cancellation);
+
+        // No node says which paths it has, and none lists anonymous volumes.
+        bool MayExist(BackupName backup) =>
+            backup.IsPath
+            || silent.Count > 0
+            || copies.Any(copy => backup.Has(copy.Name) && backup.Source?.Fits(copy.NodeID, copy.DataID) != false)
+            || data.Data.Any(entry => backup.Has(entry.Name) && !copies.Any(copy => copy.Name == entry.Name));
+    }
+
     private async Task DeleteAsync(string cluster, Func<Retention, int, IEnumerable<BackupName>> choose, CancellationToken cancellation)
     {
         if (Keep is not { } count)
@@ -228,6 +233,4 @@ internal sealed class BackupRun(Cli cli, EngineClient client, BackupLocation loc
             await cli.Out.WriteLineAsync($"Deleted {old}");
         }
     }
-
-    private string FileOf(BackupName name) => File ?? $"{name}";
 }

@@ -82,10 +82,23 @@ internal sealed class ContentBackup(Cli cli, BackupLocation location, string pas
         {
             using var backups = new OpenBackups(location, new(() => Task.FromResult(_key.Passphrase)));
             var file = _key.Find(stored, blob.Digest)?.ToString() ?? files[blob.Digest];
-            if (await TryOpenAsync(backups, blob.Digest, file, cancellation) is { } content && whole.Add(blob.Digest) && client is not null)
+            if (await TryOpenAsync(backups, blob.Digest, file, cancellation) is not { } content)
+            {
+                continue;
+            }
+
+            // The manager checks the digest of what it gets.
+            if (client is not null)
             {
                 await client.ImportContentAsync(blob, content, cancellation);
             }
+            else if ($"sha256:{Convert.ToHexStringLower(await SHA256.HashDataAsync(content, cancellation))}" != blob.Digest)
+            {
+                await cli.Error.WriteLineAsync($"ERROR: {file} is not the backup of blob {blob.Digest}");
+                continue;
+            }
+
+            whole.Add(blob.Digest);
         }
 
         if (client is not null)

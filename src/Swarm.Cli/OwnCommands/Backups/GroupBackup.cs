@@ -6,10 +6,10 @@ using Swarm.Engine.Volumes;
 namespace Swarm.Commands.Backups;
 
 /// <summary>
-/// Saves volumes of one node from one export, as a file each. No file is completed before the export has ended. So none is kept from
-/// a freeze that ended early, and no upload prolongs the freeze.
+/// Saves volumes and paths of one node from one export, as a file each. No file is completed before the export has ended. So none is
+/// kept from a freeze that ended early, and no upload prolongs the freeze.
 /// </summary>
-internal sealed class GroupBackup(Cli cli, EngineClient client, BackupLocation location, string passphrase)
+internal sealed class GroupBackup(Cli cli, EngineClient client, BackupWriter writer)
 {
     public required bool Pause { get; init; }
 
@@ -18,8 +18,7 @@ internal sealed class GroupBackup(Cli cli, EngineClient client, BackupLocation l
     /// <summary>Returns the sizes of the files.</summary>
     public async Task<long[]> SaveAsync(
         IReadOnlyList<VolumeSource> sources,
-        IReadOnlyList<string> files,
-        DateTimeOffset now,
+        IReadOnlyList<BackupName> names,
         CancellationToken cancellation
     )
     {
@@ -37,17 +36,17 @@ internal sealed class GroupBackup(Cli cli, EngineClient client, BackupLocation l
             }
 
             var source = sources[index];
-            var info = new BackupInfo(now, source.Name, source.Labels, $"{source.Origin}")
+            var companions = sources.Zip(names).Where(other => other.Second != names[index] && other.First.IsCompanion).ToList();
+            var info = new BackupInfo(names[index].Time, source.Name, source.Labels, $"{source.Origin}")
             {
                 DataId = source.Data.Id,
                 Generation = source.Data.Generation,
-                Companions = [.. files.Except([files[index]])],
+                Node = source.Node,
+                HasDriverOptions = source.HasDriverOptions,
+                Companions = companions.ConvertAll(other => $"{other.Second}"),
+                CompanionVolumes = companions.ConvertAll(other => other.First.Name),
             };
-            sizes[index] = await location.StoreAsync(
-                files[index],
-                file => BackupFile.WriteAsync(file, passphrase, info, WriteAsync),
-                cancellation
-            );
+            sizes[index] = await writer.WriteAsync(names[index], info, WriteAsync, cancellation);
 
             Task WriteAsync(Stream output)
             {
@@ -62,13 +61,14 @@ internal sealed class GroupBackup(Cli cli, EngineClient client, BackupLocation l
         var first = sources[0];
         var query = new QueryString()
             .Add("node", first.NodeId)
+            .AddEach("with", sources.Skip(1).Select(other => other.Name))
             .Add("changes", true)
             .Add("sparse", true)
             .Add("pause", Pause)
             .Add("report", Pause)
             .Add("pauseLimit", $"{(int?)PauseLimit?.TotalSeconds}");
-        query = sources.Skip(1).Aggregate(query, (all, other) => all.Add("with", other.Name));
-        var path = $"{(first.NodeId.Length > 0 ? "/swarm" : "")}/volumes/{Uri.EscapeDataString(first.Name)}/export{query}";
+        var ofVolumes = $"{(first.IsRemote ? "/swarm" : "")}/volumes/{Uri.EscapeDataString(first.Name)}/export{query}";
+        var path = sources.Any(source => source.IsPath) ? $"/swarm/data/export{query.Add("name", first.Name)}" : ofVolumes;
         using var response = await client.RequestAsync(HttpMethod.Post, path, cancellation);
         await using var stream = await response.Content.ReadAsStreamAsync(cancellation);
         try
@@ -85,7 +85,7 @@ internal sealed class GroupBackup(Cli cli, EngineClient client, BackupLocation l
         catch (IOException e) when (e is HttpIOException || e.InnerException is System.Net.Sockets.SocketException)
         {
             var hint = Pause ? ". Its disk may have filled up, or `swarm doctor` may say that the freeze has reached its deadline" : "";
-            throw new IOException($"the engine stopped sending volume {first.Name}, see its log{hint}", e);
+            throw new IOException($"the engine stopped sending {BackupInfo.SubjectOf(first.Name)}, see its log{hint}", e);
         }
     }
 
@@ -114,7 +114,7 @@ internal sealed class GroupBackup(Cli cli, EngineClient client, BackupLocation l
         foreach (var (source, output) in sources.Zip(outputs))
         {
             Warn(
-                source.Name,
+                BackupInfo.SubjectOf(source.Name),
                 await ChangedFiles.SplitAsync(sources.Count > 1 ? StreamParts.Read(archives) : archives, output, cancellation)
             );
             await output.DisposeAsync();
@@ -123,16 +123,16 @@ internal sealed class GroupBackup(Cli cli, EngineClient client, BackupLocation l
         await archives.CopyToAsync(Stream.Null, cancellation);
     }
 
-    private void Warn(string volume, ChangedFiles changed)
+    private void Warn(string subject, ChangedFiles changed)
     {
         foreach (var file in changed.Names)
         {
-            cli.Error.WriteLine($"WARNING: volume {volume}: {file} changed while it was read");
+            cli.Error.WriteLine($"WARNING: {subject}: {file} changed while it was read");
         }
 
         if (changed.Count > changed.Names.Count)
         {
-            cli.Error.WriteLine($"WARNING: volume {volume}: {changed.Count - changed.Names.Count} more files changed while they were read");
+            cli.Error.WriteLine($"WARNING: {subject}: {changed.Count - changed.Names.Count} more files changed while they were read");
         }
     }
 }

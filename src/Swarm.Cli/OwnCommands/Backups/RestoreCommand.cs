@@ -10,11 +10,11 @@ internal sealed class RestoreCommand(Cli cli)
     private readonly BackupArguments _arguments = new(cli);
     private readonly Option<bool> _verify = new("--verify") { Description = "Only check that the backup is complete and can be decrypted" };
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only show what a restore of the cluster's state would do" };
-    private readonly Option<string?> _as = new("--as") { Description = "Give the restored volume another name", HelpName = "name" };
+    private readonly Option<string?> _as = new("--as") { Description = "Restore the volume or path under another name", HelpName = "name" };
     private readonly Option<bool> _all = new("--all") { Description = "Restore the set that `swarm backup --all` has saved" };
     private readonly Option<string[]> _volumes = new("--volume")
     {
-        Description = "Restore this volume to the engine's node instead of the cluster's state (repeatable)",
+        Description = "Restore this volume or path instead of the cluster's state (repeatable)",
         HelpName = "name",
     };
     private readonly Option<bool> _replace = new("--replace")
@@ -23,8 +23,12 @@ internal sealed class RestoreCommand(Cli cli)
     };
     private readonly Option<string?> _node = new("--node")
     {
-        Description = "With --replace: the node that gets the volume",
+        Description = "The node that gets the data. With --all: the data of hosts that this cluster lacks",
         HelpName = "node",
+    };
+    private readonly Option<bool> _alone = new("--alone")
+    {
+        Description = "Restore only what is named, although other data of its task is then of another moment",
     };
     private readonly Option<string?> _name = new("--name")
     {
@@ -47,6 +51,7 @@ internal sealed class RestoreCommand(Cli cli)
             one._volumes,
             one._as,
             one._replace,
+            one._alone,
             one._node,
             one._name,
             one._origin,
@@ -65,8 +70,8 @@ internal sealed class RestoreCommand(Cli cli)
         using var location = opened;
         var mistake = volumes.Count switch
         {
-            _ when parsed.GetValue(_node) is not null && !parsed.GetValue(_replace) => "--node needs --replace",
-            _ when parsed.GetValue(_all) && isVolumeMeant => "--all excludes --volume, --as and --replace",
+            _ when parsed.GetValue(_all) && (isVolumeMeant || parsed.GetValue(_alone)) =>
+                "--all excludes --volume, --as, --alone and --replace",
             > 1 when parsed.GetValue(_as) is not null => "--as needs a single --volume",
             _ => null,
         };
@@ -80,16 +85,25 @@ internal sealed class RestoreCommand(Cli cli)
         foreach (var volume in volumes.DefaultIfEmpty())
         {
             // The first backup of a freeze decides on the others.
-            var name = CompanionsOf(chosen).FirstOrDefault(other => other.Volume == volume)?.ToString() ?? single;
-            var backup = await backups.OpenAsync(name ?? await ChooseAsync(location, volume, parsed, cancellation), cancellation);
-            if (parsed.GetValue(_all) && name is null && parsed.GetValue(_name) is null)
+            if (CompanionsOf(chosen).FirstOrDefault(other => other.Has(volume)) is { } companion)
+            {
+                chosen.Add(await backups.OpenMemberAsync($"{companion}", cancellation));
+                await cli.Out.WriteLineAsync(chosen[^1].Description);
+                continue;
+            }
+
+            var backup = await backups.OpenAsync(single ?? await ChooseAsync(location, volume, parsed, cancellation), cancellation);
+            if (parsed.GetValue(_all) && single is null && parsed.GetValue(_name) is null)
             {
                 backup = await NewestSetAsync(backup, backups, cancellation);
             }
 
-            if (isVolumeMeant && (backup.Info.Volume is null || (volume ?? backup.Info.Volume) != backup.Info.Volume))
+            if (
+                isVolumeMeant
+                && (backup.Info.Volume is null || (volume ?? backup.Info.Volume).TrimEnd('/') != backup.Info.Volume.TrimEnd('/'))
+            )
             {
-                throw new CommandException($"{backup.Description}, not {(volume is null ? "a volume" : $"volume {volume}")}");
+                throw new CommandException($"{backup.Description}, not {(volume is null ? "a volume" : BackupInfo.SubjectOf(volume))}");
             }
 
             await cli.Out.WriteLineAsync(backup.Description);
@@ -99,7 +113,12 @@ internal sealed class RestoreCommand(Cli cli)
         if (parsed.GetValue(_all))
         {
             using var client = parsed.GetValue(_verify) ? null : cli.Connect(parsed);
-            await new StateRestore(cli, client, parsed.GetValue(_dryRun)).RestoreSetAsync(chosen[0], backups, cancellation);
+            await new StateRestore(cli, client, parsed.GetValue(_dryRun)).RestoreSetAsync(
+                chosen[0],
+                backups,
+                parsed.GetValue(_node),
+                cancellation
+            );
         }
         else if (!parsed.GetValue(_verify))
         {
@@ -115,38 +134,29 @@ internal sealed class RestoreCommand(Cli cli)
         using var client = cli.Connect(parsed);
         if (chosen is [{ Info.Volume: null } state])
         {
+            if (parsed.GetValue(_node) is not null || parsed.GetValue(_alone))
+            {
+                throw new CommandException($"{state.Description}, to which --node and --alone do not apply", Cli.UsageError);
+            }
+
             await new StateRestore(cli, client, parsed.GetValue(_dryRun)).RestoreAsync(state, cancellation);
             return;
         }
 
-        foreach (var other in CompanionsOf(chosen).Where(other => !chosen.Exists(backup => backup.Name == $"{other}")))
+        var restore = new NamedRestore(cli, client)
         {
-            await cli.Error.WriteLineAsync(
-                $"WARNING: {other} is of the same task and moment. To restore both together, add --volume {other.Volume}"
-            );
+            As = parsed.GetValue(_as),
+            Node = parsed.GetValue(_node),
+            Replaces = parsed.GetValue(_replace),
+        };
+        if (!parsed.GetValue(_alone))
+        {
+            await restore.RequireWholeTasksAsync(chosen, cancellation);
         }
 
-        if (parsed.GetValue(_dryRun))
+        if (!parsed.GetValue(_dryRun))
         {
-            return;
-        }
-
-        var restore = new VolumeRestore(cli, client);
-        var targets = chosen.ConvertAll(backup => (parsed.GetValue(_as) ?? backup.Info.Volume!, backup));
-        foreach (var backup in chosen.DistinctBy(backup => VolumeOrigin.TryParse(backup.Info.Origin ?? "")?.Owner))
-        {
-            await restore.WarnIfForeignAsync(backup.Info, cancellation);
-        }
-
-        if (parsed.GetValue(_replace))
-        {
-            await restore.ReplaceAsync(targets, parsed.GetValue(_node) ?? "", cancellation);
-            return;
-        }
-
-        foreach (var (name, backup) in targets)
-        {
-            await restore.FillAsync(name, backup.Info, backup.Content, cancellation);
+            await restore.RunAsync(chosen, cancellation);
         }
     }
 
@@ -173,7 +183,7 @@ internal sealed class RestoreCommand(Cli cli)
         var (name, origin) = (parsed.GetValue(_name), parsed.GetValue(_origin));
         var all = (await location.ListAsync(cancellation))
             .Where(one => one.Blob is null)
-            .Where(one => name is null ? one.Volume == volume : $"{one}" == name)
+            .Where(one => name is null ? one.Has(volume) : $"{one}" == name)
             .ToList();
         var found = name is null ? BackupChoice.Candidates(all, origin, owner: null) : all;
 
@@ -184,7 +194,7 @@ internal sealed class RestoreCommand(Cli cli)
             found = BackupChoice.Candidates(all, origin, (await VolumeOrigins.OfNodeAsync(client, cancellation)).Owner);
         }
 
-        var wanted = name ?? (volume is null ? "of a cluster" : $"of volume {volume}");
+        var wanted = name ?? (volume is null ? "of a cluster" : $"of {BackupInfo.SubjectOf(volume)}");
         return found.Select(one => $"{one.Origin} (until {one.Time:u})").ToList() switch
         {
             [] => throw new CommandException(

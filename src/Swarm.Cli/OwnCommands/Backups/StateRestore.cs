@@ -9,9 +9,10 @@ namespace Swarm.Commands.Backups;
 internal sealed class StateRestore(Cli cli, EngineClient? client, bool isDryRun)
 {
     public async Task RestoreAsync(OpenBackup state, CancellationToken cancellation) =>
-        await SendAsync(await ReadAsync(state, cancellation), withContent: false, cancellation);
+        await SendAsync(await ReadAsync(state, cancellation), withContent: false, [], cancellation);
 
-    public async Task RestoreSetAsync(OpenBackup state, OpenBackups backups, CancellationToken cancellation)
+    /// <param name="spareNode">Gets the paths and volumes of hosts that this cluster lacks.</param>
+    public async Task RestoreSetAsync(OpenBackup state, OpenBackups backups, string? spareNode, CancellationToken cancellation)
     {
         var set = state.Info;
         var volumes = set.Volumes ?? throw new CommandException($"{state.Name} was not made with --all: choose another with --name");
@@ -24,22 +25,37 @@ internal sealed class StateRestore(Cli cli, EngineClient? client, bool isDryRun)
             await target.RestoreStateAsync(bytes, dryRun: true, cancellation);
         }
 
-        var lost = await new ContentBackup(cli, backups.Location, await backups.Passphrase, set.Origin ?? "").RestoreAsync(
+        var lost = await new ContentBackup(cli, backups.Location, state.Passphrase, set.Origin ?? "").RestoreAsync(
             target,
             set,
             cancellation
         );
-        await SendAsync(bytes, withContent: set.Content is not null, cancellation);
+        var ofNodes = target is null ? null : new SetDataRestore(cli, target, backups, spareNode);
+        if (ofNodes is not null)
+        {
+            await ofNodes.RestoreAsync(set.Data ?? [], cancellation);
+        }
+
+        await SendAsync(bytes, withContent: set.Content is not null, set.Data ?? [], cancellation);
         await WarnAsync((set.Omitted ?? []).Select(name => $"not in the backup: {name}"));
-        await WarnAsync(LaterBackups(volumes.Values, await backups.Location.ListAsync(cancellation)));
+        await WarnAsync(LaterBackups(set.DataFiles(), await backups.Location.ListAsync(cancellation)));
         if (target is null)
         {
-            await VerifyAsync(volumes, backups, cancellation);
+            await VerifyAsync(set, backups, cancellation);
         }
         else
         {
             await TagImagesAsync(target, lost == 0 ? set.Content?.Manifests ?? [] : [], cancellation);
-            await new VolumeRestore(cli, target).RestoreMissingAsync(volumes, backups, cancellation);
+            await ofNodes!.ReleaseAsync(cancellation);
+            var whole = volumes.Where(volume => !ofNodes.Failed.Exists(member => member.VolumeId == volume.Key)).ToDictionary();
+            await new VolumeRestore(cli, target).RestoreMissingAsync(whole, backups, cancellation);
+        }
+
+        if (ofNodes?.Failed is [_, ..] failed)
+        {
+            throw new CommandException(
+                $"this data is not restored: {string.Join(", ", failed.Select(member => $"{member.Name}@{member.Node}"))}"
+            );
         }
 
         if (lost > 0)
@@ -84,8 +100,8 @@ internal sealed class StateRestore(Cli cli, EngineClient? client, bool isDryRun)
     /// <summary>The set's own files fit its state and each other, so a later one is only offered.</summary>
     private static IEnumerable<string> LaterBackups(IEnumerable<string> files, IReadOnlyList<BackupName> all) =>
         from own in files.Select(BackupName.TryParse).OfType<BackupName>()
-        from later in all.Where(other => other.Volume == own.Volume && other.Series == own.Series && other.Time > own.Time).TakeLast(1)
-        select $"volume {own.Volume} has a later backup from {later.Time:u}. "
+        from later in all.Where(other => other.IsOfSameSeries(own) && other.Time > own.Time).TakeLast(1)
+        select $"{BackupInfo.SubjectOf(own.Volume!)} has a later backup from {later.Time:u}. "
             + $"To continue from it: swarm restore LOCATION --name {later} --replace";
 
     private static async Task<byte[]> ReadAsync(OpenBackup state, CancellationToken cancellation)
@@ -95,21 +111,23 @@ internal sealed class StateRestore(Cli cli, EngineClient? client, bool isDryRun)
         return bytes.ToArray();
     }
 
-    private async Task VerifyAsync(Dictionary<string, string> volumes, OpenBackups backups, CancellationToken cancellation)
+    private async Task VerifyAsync(BackupInfo set, OpenBackups backups, CancellationToken cancellation)
     {
-        foreach (var name in volumes.Values.Where(name => name.Length > 0))
+        foreach (var name in set.DataFiles().Where(name => name.Length > 0))
         {
-            await cli.Out.WriteLineAsync((await backups.OpenAsync(name, cancellation)).Description);
+            await cli.Out.WriteLineAsync((await backups.OpenMemberAsync(name, cancellation)).Description);
             backups.Dispose();
         }
 
-        if (volumes.Where(pair => pair.Value.Length == 0).Select(pair => pair.Key.Split('~')[0]).ToList() is [_, ..] failed)
+        var files = set.Data?.Select(member => (member.Name, member.File))
+            ?? set.Volumes!.Select(pair => (Name: pair.Key.Split('~')[0], File: pair.Value));
+        if (files.Where(member => member.File.Length == 0).Select(member => member.Name).ToList() is [_, ..] failed)
         {
-            throw new CommandException($"the backups of these volumes had failed: {string.Join(", ", failed)}");
+            throw new CommandException($"the backups of these volumes and paths had failed: {string.Join(", ", failed)}");
         }
     }
 
-    private async Task SendAsync(byte[] state, bool withContent, CancellationToken cancellation)
+    private async Task SendAsync(byte[] state, bool withContent, IReadOnlyList<SetMember> members, CancellationToken cancellation)
     {
         if (client is null)
         {
@@ -122,7 +140,10 @@ internal sealed class StateRestore(Cli cli, EngineClient? client, bool isDryRun)
                 + $"{Plural.Of(result.Networks, "network")}, {Plural.Of(result.Secrets, "secret")} "
                 + $"and {Plural.Of(result.Configs, "config")}"
         );
-        await WarnAsync(result.Warnings);
+
+        // The manager sees only the state, so it takes all data of nodes for missing.
+        var waits = members.Where(member => member.File.Length > 0).Select(member => $" waits for {member.Name}@{member.Node}, ").ToList();
+        await WarnAsync(result.Warnings.Where(warning => !waits.Exists(wait => warning.Contains(wait, StringComparison.Ordinal))));
     }
 
     private async Task WarnAsync(IEnumerable<string> warnings)

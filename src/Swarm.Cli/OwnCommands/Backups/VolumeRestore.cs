@@ -1,10 +1,7 @@
-using System.Net.Http.Headers;
-using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Cli.Backups;
 using Swarm.Cli.Volumes;
-using Swarm.Engine.Containers;
 using Swarm.Engine.Volumes;
 
 namespace Swarm.Commands.Backups;
@@ -103,7 +100,7 @@ internal sealed class VolumeRestore(Cli cli, EngineClient client)
                 List<(string, OpenBackup)> wanted = [];
                 foreach (var volume in group)
                 {
-                    wanted.Add((volume.ID, await backups.OpenAsync(saved[volume.ID], cancellation)));
+                    wanted.Add((volume.ID, await backups.OpenMemberAsync(saved[volume.ID], cancellation)));
                 }
 
                 await ReplaceAsync(wanted, node: "", cancellation);
@@ -126,23 +123,38 @@ internal sealed class VolumeRestore(Cli cli, EngineClient client)
             && !all.Any(other => other.Name == volume.Name && other.State is "candidate" or "aside");
     }
 
-    /// <summary>Creates a volume on the engine's node, or fills an empty one.</summary>
-    public async Task FillAsync(string name, BackupInfo info, Stream content, CancellationToken cancellation)
+    /// <summary>Creates a volume on the engine's node, and fails if it would not take a backup.</summary>
+    /// <param name="needsDevice">Whether it must exist with driver options, because a plain directory would hide the device.</param>
+    public async Task PrepareAsync(string name, BackupInfo info, bool needsDevice, CancellationToken cancellation)
     {
-        var request = new VolumeCreateRequest { Name = name, Labels = info.Labels };
-        var create = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(request, EngineJson.Default.VolumeCreateRequest));
-        create.Headers.ContentType = new MediaTypeHeaderValue("application/json");
-        var volume = await client.JsonAsync(HttpMethod.Post, "/volumes/create", cancellation, create);
-        name = volume.GetProperty("Name").GetString()!;
+        if (needsDevice && !(await client.VolumesAsync(cancellation)).Any(volume => volume.Name == name && volume.Options?.Count > 0))
+        {
+            throw new CommandException(
+                $"volume {name} had driver options: create it with them first, or restore it under another name with --as"
+            );
+        }
+
+        if (name.Length == 0)
+        {
+            throw new CommandException("the name of the volume is empty", Cli.UsageError);
+        }
+
+        await client.CreateVolumeAsync(new VolumeCreateRequest { Name = name, Labels = info.Labels }, cancellation);
 
         // A refusal in the middle of a large request would reach this client only as a broken connection.
-        var path = $"/volumes/{Uri.EscapeDataString(name)}/import";
-        await client.BytesAsync(HttpMethod.Post, path, cancellation, new ByteArrayContent(new byte[EmptyArchiveSize]));
+        await client.BytesAsync(HttpMethod.Post, ImportOf(name), cancellation, new ByteArrayContent(new byte[EmptyArchiveSize]));
+    }
+
+    /// <summary>Fills a volume that <see cref="PrepareAsync"/> has accepted.</summary>
+    public async Task FillAsync(string name, BackupInfo info, Stream content, CancellationToken cancellation)
+    {
         var identity = new QueryString().Add("data", name == info.Volume ? info.DataId : null);
-        await client.BytesAsync(HttpMethod.Post, path + identity, cancellation, new StreamContent(content));
+        await client.BytesAsync(HttpMethod.Post, ImportOf(name) + identity, cancellation, new StreamContent(content));
         await cli.Out.WriteLineAsync($"Restored volume {name}");
         await WarnIfUnusedAsync(name, cancellation);
     }
+
+    private static string ImportOf(string name) => $"/volumes/{Uri.EscapeDataString(name)}/import";
 
     private async Task WarnIfUnusedAsync(string name, CancellationToken cancellation)
     {

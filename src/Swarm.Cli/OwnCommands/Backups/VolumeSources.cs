@@ -6,40 +6,95 @@ using Swarm.Engine.Containers;
 
 namespace Swarm.Commands.Backups;
 
-/// <summary>A volume that is to be saved.</summary>
-/// <param name="NodeId">Empty for the engine's own node.</param>
-/// <param name="Users">The slots or containers that have it.</param>
-internal sealed record VolumeSource(string Name, string NodeId, VolumeOrigin Origin, IReadOnlyList<string> Users)
-{
-    /// <summary>The id of a service's volume, or empty.</summary>
-    public string Id { get; init; } = "";
-
-    public Dictionary<string, string>? Labels { get; init; }
-
-    public (string? Id, long Generation) Data { get; init; }
-
-    /// <summary>Why the volume cannot be read now, or <c>null</c>.</summary>
-    public string? Obstacle { get; init; }
-}
-
-/// <summary>Finds the volumes that a backup means.</summary>
+/// <summary>Finds the volumes and paths that a backup means.</summary>
 internal sealed class VolumeSources(EngineClient client, TextWriter warnings)
 {
-    /// <summary>Returns the volumes that services have.</summary>
+    /// <summary>
+    /// Returns all data of the inventory that nodes hold. It adds the volumes of tasks that have not reported a write, because the report
+    /// may be on its way.
+    /// </summary>
     public async Task<List<VolumeSource>> AllAsync(CancellationToken cancellation)
     {
-        var all = (await client.ClusterVolumesAsync(withSizes: false, cancellation)).Volumes;
-
+        var copies = (await client.ClusterVolumesAsync(withSizes: false, cancellation)).Volumes;
+        var entries = (await client.TryDataAsync(cancellation))?.Data.Where(entry => !entry.IsOnManagers).ToList() ?? [];
         var (own, self) = await SelfAsync(cancellation);
-        return
+        var listed = entries.Select(entry => entry.ID).ToHashSet();
+        List<VolumeSource> recorded =
         [
-            .. all.Where(volume => volume is { ID.Length: > 0, Users.Count: > 0 })
-                .Select(volume => Of(volume, own, self, followsService: true)),
+            .. from volume in copies
+            where volume.ID.Length > 0 && (volume.Users.Count > 0 || listed.Contains(volume.ID))
+            select Of(volume, own, self, followsService: true) with
+            {
+                IsUnwritten = !listed.Contains(volume.ID),
+            },
         ];
+        var others =
+            from entry in entries
+            where !recorded.Exists(volume => volume.Id == entry.ID || (volume.Name, volume.Node) == (entry.Name, entry.Node))
+            group entry by (entry.Name, NodeId: entry.NodeID ?? entry.Node) into same
+            let copy = copies.FirstOrDefault(copy => (copy.Name, copy.NodeID) == same.Key && copy.State is not ("aside" or "standby"))
+            select Of([.. same], copy, own, self);
+        return [.. recorded, .. WithEnclosingPaths([.. others])];
     }
 
+    public async Task<List<VolumeSource>> FindAsync(IEnumerable<string> references, CancellationToken cancellation)
+    {
+        List<VolumeSource> sources = [];
+        foreach (var reference in references)
+        {
+            sources.Add(
+                reference.StartsWith('/') ? await FindPathAsync(reference, cancellation) : await FindAsync(reference, cancellation)
+            );
+        }
+
+        await WarnOfMissingAsync(sources, cancellation);
+        return [.. sources.DistinctBy(source => (source.Name, source.NodeId))];
+    }
+
+    /// <summary>A path is restored with the one that contains it, so both must be of one moment.</summary>
+    private static IEnumerable<VolumeSource> WithEnclosingPaths(List<VolumeSource> sources)
+    {
+        var paths = sources.Where(source => source is { IsPath: true, MayBeGone: false }).ToLookup(path => path.NodeId, path => path.Name);
+        return from source in sources
+            let enclosing = paths[source.NodeId].Where(outer => !source.MayBeGone && Model.MountPaths.Contains(outer, source.Name))
+            select source with
+            {
+                Users = [.. source.Users, .. enclosing],
+            };
+    }
+
+    /// <param name="entries">Those of one name on one node. Each service that binds a path has its own.</param>
+    /// <param name="copy">The volume as its node has listed it.</param>
+    private static VolumeSource Of(List<DataEntry> entries, ClusterVolume? copy, VolumeOrigin own, string? self)
+    {
+        var (first, nodeId) = (entries[0], entries[0].NodeID ?? entries[0].Node);
+        var mayBeGone = entries.TrueForAll(entry => entry is { IsInUse: false, Slots: [] });
+        string[] users = [.. entries.SelectMany(entry => entry.Slots ?? []).Union(copy?.Users ?? [])];
+        return new VolumeSource(first.Name, nodeId, VolumeOrigin.OfNode(first.Node, nodeId, own.Owner), users)
+        {
+            Node = first.Node,
+            IsRemote = nodeId != self,
+            Labels = copy?.Labels,
+            Data = (copy?.DataID, copy?.Generation ?? 0),
+            HasDriverOptions = copy?.HasDriverOptions == true,
+            IsAnonymous = first.Kind == "anonymous volume",
+            MayBeGone = mayBeGone,
+            Obstacle = first.NodeID is null ? "the manager is of an earlier version, which cannot save it: upgrade the cluster" : null,
+        };
+    }
+
+    private async Task<VolumeSource> FindPathAsync(string reference, CancellationToken cancellation) =>
+        (await AllAsync(cancellation)).FindAll(source => source.IsCalled(reference)) switch
+        {
+            [var only] => only with { MayBeGone = false },
+            [] => throw new CommandException($"no service has data in {reference}: see `swarm node data`"),
+            var several => throw new CommandException(
+                $"several nodes have such a path: write {string.Join(" or ", several.Select(source => source.Reference))}"
+            ),
+        };
+
     /// <param name="reference">NAME, or NAME@NODE.</param>
-    public async Task<VolumeSource> FindAsync(string reference, CancellationToken cancellation)
+    private async Task<VolumeSource> FindAsync(string reference, CancellationToken cancellation)
     {
         var (own, self) = await SelfAsync(cancellation);
         var found = await VolumeOrigins.FindAsync(client, reference, warnings, cancellation);
@@ -55,9 +110,12 @@ internal sealed class VolumeSources(EngineClient client, TextWriter warnings)
         if (found.Count == 0 || found.Exists(volume => volume.ID.Length == 0 && volume.NodeID == self))
         {
             await WarnOfOtherPartsAsync(found.FindAll(volume => volume.NodeID != self));
-            var local = await LocalAsync(found.FirstOrDefault()?.Name ?? reference, own, cancellation);
+            var local = await LocalAsync(found.FirstOrDefault()?.Name ?? reference, own, self, cancellation);
             await WarnOnWorkerAsync(local, cancellation);
-            return local;
+            return local with
+            {
+                Users = [.. local.Users, .. found.Where(volume => volume.NodeID == self).SelectMany(volume => volume.Users)],
+            };
         }
 
         if (found is not [var only])
@@ -71,7 +129,7 @@ internal sealed class VolumeSources(EngineClient client, TextWriter warnings)
     }
 
     /// <summary>Warns of the other volumes of the same tasks, whose backups would be of another moment.</summary>
-    public async Task WarnOfMissingAsync(List<VolumeSource> sources, CancellationToken cancellation)
+    private async Task WarnOfMissingAsync(List<VolumeSource> sources, CancellationToken cancellation)
     {
         var users = sources.Where(source => source.Id.Length > 0).SelectMany(source => source.Users).ToList();
         if (users.Count == 0)
@@ -97,9 +155,13 @@ internal sealed class VolumeSources(EngineClient client, TextWriter warnings)
             ? own.OfServiceOn(volume.Node, volume.DataID ?? "")
             : VolumeOrigin.OfNode(volume.Node, volume.NodeID, own.Owner);
         var isReadable = volume.State is not ("away" or "switching" or "missing" or "unclear");
-        return new VolumeSource(volume.Name, volume.NodeID == self ? "" : volume.NodeID, origin, volume.Users)
+        return new VolumeSource(volume.Name, volume.NodeID, origin, volume.Users)
         {
             Id = volume.ID,
+            Node = volume.Node,
+            IsRemote = volume.NodeID != self,
+            IsMoving = volume.State is "moving" or "switching",
+            HasDriverOptions = volume.HasDriverOptions,
             Labels = volume.Labels,
             Data = (volume.DataID, volume.Generation),
             Obstacle = isReadable ? null : $"volume {volume.Name} cannot be read now ({volume.Note})",
@@ -156,7 +218,7 @@ internal sealed class VolumeSources(EngineClient client, TextWriter warnings)
     private async Task<(VolumeOrigin Own, string? NodeId)> SelfAsync(CancellationToken cancellation) =>
         (await VolumeOrigins.OfNodeAsync(client, cancellation), (await client.InfoAsync(cancellation)).Swarm?.NodeID);
 
-    private async Task<VolumeSource> LocalAsync(string name, VolumeOrigin origin, CancellationToken cancellation)
+    private async Task<VolumeSource> LocalAsync(string name, VolumeOrigin origin, string? self, CancellationToken cancellation)
     {
         using var response = await client.RequestAsync(HttpMethod.Get, "/volumes/" + Uri.EscapeDataString(name), cancellation);
         using var volume = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(cancellation));
@@ -167,9 +229,12 @@ internal sealed class VolumeSources(EngineClient client, TextWriter warnings)
 
         var data = response.Headers.TryGetValues(SwarmHeaders.Data, out var values) ? values.First().Split(' ') : [];
         var users = await client.ContainersAsync(all: true, cancellation, KeyValuePair.Create("volume", name));
-        return new VolumeSource(name, "", origin, [.. users.Select(container => container.Id)])
+        var view = volume.Deserialize(EngineJson.Default.VolumeView)!;
+        return new VolumeSource(name, self ?? "", origin, [.. users.Select(container => container.Id)])
         {
-            Labels = volume.Deserialize(EngineJson.Default.VolumeView)!.Labels?.ToDictionary(),
+            Node = (await client.InfoAsync(cancellation)).Name ?? "",
+            HasDriverOptions = view.Options?.Count > 0,
+            Labels = view.Labels?.ToDictionary(),
             Data = data is [var id, var number] && long.TryParse(number, out var generation) ? (id, generation) : default,
         };
     }

@@ -45,6 +45,8 @@ public sealed record VolumeStatus(
 
     internal DateTimeOffset? ModifiedAt { get; init; }
 
+    internal bool HasDriverOptions { get; init; }
+
     /// <summary>Set for a standby, and for the current copy of its volume.</summary>
     internal VolumeStandby? Standby { get; init; }
 
@@ -231,6 +233,7 @@ public sealed record VolumeStatus(
         {
             Path = copy?.Path,
             Labels = copy?.Labels,
+            HasDriverOptions = copy is { IsUnbound: true } && !VolumeLabel.IsDisposable(copy.Labels),
             Size = copy?.Size >= 0 ? copy.Size : Size,
             ModifiedAt = copy?.Size >= 0 ? copy.ModifiedAt : ModifiedAt,
         };

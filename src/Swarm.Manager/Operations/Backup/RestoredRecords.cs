@@ -34,6 +34,7 @@ internal static class RestoredRecords
             RecoveredState = present.RecoveredState,
             BackedUpAt = present.BackedUpAt,
             CompleteBackupAt = present.CompleteBackupAt,
+            NodeDataBackups = present.NodeDataBackups,
             OmittedReceivers = [],
             DataPathPort = present.DataPathPort,
             NetworksCreated = present.NetworksCreated + 1,

@@ -36,7 +36,7 @@ internal static class Examples
         "swarm autoupdate token shop",
         "swarm backup cluster.backup",
         "swarm backup s3://bucket/prod --all --keep 14",
-        "swarm backup s3://bucket/prod --volume shop_pgdata --pause",
+        "swarm backup s3://bucket/prod --volume shop_pgdata",
         "swarm restore cluster.backup --dry-run",
         "swarm restore s3://bucket/prod --volume shop_pgdata",
         "swarm proxy ls",

@@ -275,8 +275,14 @@ public sealed partial class VolumeControl(IObjectStore store, VolumeDialer? dial
         }
         catch (RpcFault fault)
         {
-            var status = fault.Status == RpcStatus.Unavailable ? 503 : 409;
-            throw new ControlException(status, $"node {new VolumeMap(store.View).NameOfNode(nodeId)}: {fault.Message}", fault);
+            var (status, reason) = fault switch
+            {
+                { IsUnknownCall: true } => (409, "its version is too old for this: upgrade it"),
+                { Status: RpcStatus.Unavailable } => (503, fault.Message),
+                { Status: RpcStatus.NotFound } => (404, fault.Message),
+                _ => (409, fault.Message),
+            };
+            throw new ControlException(status, $"node {new VolumeMap(store.View).NameOfNode(nodeId)}: {reason}", fault);
         }
     }
 

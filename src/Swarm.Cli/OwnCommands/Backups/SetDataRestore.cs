@@ -1,0 +1,181 @@
+using System.Net;
+using Swarm.Api.Client;
+using Swarm.Cli.Backups;
+using Swarm.Engine.Archives;
+
+namespace Swarm.Commands.Backups;
+
+/// <summary>
+/// Restores the paths and volumes of a set that belong to nodes. They come before the state, so that no task finds them empty.
+/// Data that has survived is never replaced, and one failure does not hold up the other services.
+/// </summary>
+/// <param name="spareNode">Gets the data of hosts that this cluster lacks.</param>
+internal sealed class SetDataRestore(Cli cli, EngineClient client, OpenBackups backups, string? spareNode)
+{
+    private readonly NodeRestore _nodes = new(cli, client);
+    private readonly List<(SetMember Member, string Node)> _placed = [];
+
+    /// <summary>The members that are not restored and have not survived. The volume of a task among them must not be restored.</summary>
+    public List<SetMember> Failed { get; } = [];
+
+    public async Task RestoreAsync(IReadOnlyList<SetMember> members, CancellationToken cancellation)
+    {
+        if (members.All(member => member.VolumeId is not null))
+        {
+            return;
+        }
+
+        foreach (var member in members.Where(member => member is { File.Length: > 0, VolumeId: null } && !HasPlace(member)))
+        {
+            var (reason, flag) = member.IsAnonymous
+                ? ("ended with its task", "--as NAME")
+                : ("has driver options, so its device keeps its data", "--node NODE");
+            await cli.Out.WriteLineAsync(
+                $"Skipped volume {member.Name}, which {reason}. If you need its backup: {CommandFor(member)} {flag}"
+            );
+        }
+
+        var hosts = (await client.NodesAsync(cancellation)).Select(node => node.Description?.Hostname).ToHashSet();
+        var copies = (await client.ClusterVolumesAsync(withSizes: false, cancellation)).Volumes;
+        var surviving = copies.Where(copy => copy.State != "missing").Select(copy => copy.Name).ToHashSet();
+        List<(SetMember Member, string Node)> lost = [];
+        foreach (
+            var freeze in members
+                .Where(HasPlace)
+                .GroupBy(member => member.Freeze)
+                .Where(same => same.Any(member => member.VolumeId is null))
+        )
+        {
+            var node = hosts.Contains(freeze.First().Node) ? freeze.First().Node : spareNode;
+            await TryAsync([.. freeze], async () => lost.AddRange(await PlanAsync([.. freeze], node, surviving, cancellation)));
+        }
+
+        foreach (var (member, node) in lost.OrderBy(pair => pair.Member.Name.Length))
+        {
+            await TryAsync([member], async () =>
+            {
+                await _nodes.FillAsync(member.Name, node, await backups.OpenMemberAsync(member.File, cancellation), cancellation);
+                _placed.Add((member, node));
+            });
+        }
+    }
+
+    /// <summary>Lets the tasks of the restored state start that wait for this data.</summary>
+    public async Task ReleaseAsync(CancellationToken cancellation)
+    {
+        foreach (var (member, node) in _placed)
+        {
+            await client.RecordRestoreAsync($"{member.Name}@{member.Node}", node, cancellation);
+        }
+    }
+
+    private static bool HasPlace(SetMember member) => member is { IsAnonymous: false, HasDriverOptions: false, IsUnwritten: false };
+
+    private static string CommandFor(SetMember member) => $"swarm restore LOCATION --name {member.File}";
+
+    /// <summary>Returns the members of one freeze that are to be filled.</summary>
+    /// <param name="surviving">The names of the volumes of which any node has a copy.</param>
+    private async Task<IEnumerable<(SetMember, string)>> PlanAsync(
+        List<SetMember> freeze,
+        string? node,
+        HashSet<string> surviving,
+        CancellationToken cancellation
+    )
+    {
+        if (node is null)
+        {
+            throw new CommandException($"no node is called {freeze[0].Node}: add a machine with that name, or choose a node with --node");
+        }
+
+        List<SetMember> kept = [];
+        foreach (var member in freeze)
+        {
+            var isOfNode = member.VolumeId is null;
+            if (isOfNode && await IsInPlaceAsync(member, node, cancellation))
+            {
+                kept.Add(member);
+                _placed.Add((member, node));
+                await cli.Out.WriteLineAsync($"Kept {BackupInfo.SubjectOf(member.Name)}: node {node} has it");
+            }
+            else if (!isOfNode && surviving.Contains(member.Name))
+            {
+                kept.Add(member);
+            }
+        }
+
+        var lost = freeze.Except(kept).ToList();
+        if (lost.Exists(member => member.File.Length == 0))
+        {
+            throw new CommandException("the backup had failed");
+        }
+
+        foreach (var member in kept.Count > 0 ? lost : [])
+        {
+            if (await HasFilesAsync(member, cancellation))
+            {
+                var commands = lost.Select(other =>
+                    $"{CommandFor(other)} --alone {(other.VolumeId is null ? $"--node {node}" : "--replace")}"
+                );
+                throw new CommandException(
+                    $"{kept[0].Name} of the same task has survived, and may be of another moment. "
+                        + $"Remove it and run this again, or combine both with: {string.Join("; ", commands)}"
+                );
+            }
+        }
+
+        return lost.Where(member => member.VolumeId is null).Select(member => (member, node));
+    }
+
+    private async Task<bool> IsInPlaceAsync(SetMember member, string node, CancellationToken cancellation)
+    {
+        try
+        {
+            return await _nodes.HasFilesAsync(member.Name, node, needsDevice: false, cancellation);
+        }
+        catch (EngineClientException e) when (e.Status == HttpStatusCode.Conflict && member.File.Length > 0)
+        {
+            // A repeated restore finds the task running, and its data may have been empty all along.
+            if (await HasFilesAsync(member, cancellation))
+            {
+                throw;
+            }
+
+            return true;
+        }
+    }
+
+    private async Task<bool> HasFilesAsync(SetMember member, CancellationToken cancellation)
+    {
+        var archive = new TarReader(
+            (await backups.OpenMemberAsync(member.File, cancellation)).Content,
+            Engine.Volumes.VolumeArchives.Limits
+        );
+        while (archive.Next() is { } entry)
+        {
+            if (entry.Type != TarEntryType.Directory)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private async Task TryAsync(List<SetMember> members, Func<Task> restore)
+    {
+        try
+        {
+            await restore();
+        }
+        catch (Exception e) when (e is IOException or EngineClientException or CommandException)
+        {
+            var failed = members.Except(_placed.Select(pair => pair.Member)).ToList();
+            Failed.AddRange(failed);
+            await cli.Error.WriteLineAsync($"ERROR: not restored: {string.Join(", ", failed.Select(member => member.Name))}: {e.Message}");
+        }
+        finally
+        {
+            backups.Dispose();
+        }
+    }
+}
