@@ -3,6 +3,36 @@ namespace Swarm.EndToEnd;
 /// <summary>Runs the nightly backup of the packages in two clusters that share a host name and a location.</summary>
 public sealed class NightlyBackupTests
 {
+    [Theory]
+    [InlineData(@"k7\Qz-9p")]
+    [InlineData("\"blue\"horse")]
+    [InlineData("`id` $HOME #1 'a=b")]
+    [InlineData(@"last\")]
+    public async Task Script_reads_the_passphrase_as_it_is_written(string passphrase)
+    {
+        var folder = Directory.CreateTempSubdirectory("swarm-nightly-");
+        var (settings, swarm) = ($"{folder.FullName}/nightly.env", $"{folder.FullName}/swarm");
+        await File.WriteAllTextAsync(
+            settings,
+            $"# it's a comment\r\nLOCATION=\"/b c/\"\r\nSWARM_BACKUP_PASSPHRASE={passphrase}\r\nKEEP=3\nEXCLUDE=/srv/a b\nEXCLUDE=cache"
+        );
+
+        // Another test's child could inherit a file that this process has open for writing, and it would then not run.
+        const string echo = """[ $1 != backup ] || printf "%s|" "$SWARM_BACKUP_PASSPHRASE" "$@" """;
+        var result = await Shell.RunAsync(
+            "sh",
+            [
+                "-ec",
+                $"printf '#!/bin/sh\\n%s\\n' \"$0\" >{swarm}; chmod +x {swarm}; sh {AppContext.BaseDirectory}/nightly {settings}",
+                echo,
+            ],
+            ("PATH", $"{folder.FullName}:{Environment.GetEnvironmentVariable("PATH")}")
+        );
+        folder.Delete(recursive: true);
+
+        Assert.Equal($"{passphrase}|backup|/b c/|--all|--keep|3|--exclude|/srv/a b|--exclude|cache|", result.Output + result.Error);
+    }
+
     [Fact]
     public async Task Script_saves_a_running_service_and_each_cluster_gets_its_own_data_back()
     {
