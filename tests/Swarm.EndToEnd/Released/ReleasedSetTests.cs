@@ -2,9 +2,21 @@ using Swarm.EndToEnd.Inventory;
 
 namespace Swarm.EndToEnd.Released;
 
-/// <summary>Restores the first format of a set with blobs. Its stack has a built image, large sent files and no replica.</summary>
+/// <summary>Restores sets that earlier commits have written.</summary>
 public sealed class ReleasedSetTests
 {
+    [Fact]
+    public async Task Set_with_a_directory_and_a_file_of_a_node_is_restored()
+    {
+        await using var lab = new ScriptedLab();
+        await lab.UpAsync(managers: 1, workers: 1);
+
+        await lab.RunAsync($"on w1 tag busybox box; swarm restore {AppContext.BaseDirectory}/Released/7c07daac/ --all");
+
+        await lab.ExpectAsync("swarm exec app cat /db/f /up/f /conf", "order\nphoto\nsetting");
+    }
+
+    /// <summary>The stack of the first set with blobs has a built image, large sent files and no replica.</summary>
     [Fact]
     public async Task Set_with_a_built_image_and_sent_files_is_restored()
     {
