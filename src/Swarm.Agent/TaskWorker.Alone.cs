@@ -97,6 +97,11 @@ internal sealed partial class TaskWorker
         var executor = _context.Executor;
         try
         {
+            if (executor.MissingDataOf(_task) is { } missing)
+            {
+                throw new TaskFailedException(missing);
+            }
+
             // Programs in tasks expect new files at each start, without the locks of an earlier run.
             await executor.DiscardAsync(_task.Id, cancellation);
             await executor.PrepareAsync(_task, secrets, progress: _ => { }, cancellation);

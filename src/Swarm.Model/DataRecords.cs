@@ -92,9 +92,11 @@ public sealed record AwaitedData : VersionedRecord
         $"put its files on a node and run `swarm volume recover {Reference} --existing --node NODE`, or start without them with --empty";
 
     internal bool IsFor(SwarmTask task) =>
-        task.ServiceName == Service && (Slot == 0 || Slot == task.Slot) && task.Spec.Container.Mounts.Any(mount => mount.Source == Source);
+        task.ServiceName == Service && (Slot == 0 || Slot == task.Slot) && task.Spec.Container.Mounts.Any(HasSource);
 
     /// <summary>Returns false if only earlier revisions have the mount.</summary>
     internal bool IsMountedBy(Service? service) =>
-        service?.Spec.Annotations.Name == Service && service.Spec.Task.Container.Mounts.Any(mount => mount.Source == Source);
+        service?.Spec.Annotations.Name == Service && service.Spec.Task.Container.Mounts.Any(HasSource);
+
+    private bool HasSource(Mount mount) => mount.Source == Source || MountClass.SourceOf(mount) == Source;
 }

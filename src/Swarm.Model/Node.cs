@@ -92,6 +92,10 @@ public sealed record Node : VersionedRecord, IStoreObject
     [Key(14)]
     public ImmutableArray<string> ServerData { get; init; } = [];
 
+    /// <summary>The entries of <see cref="ServerData"/> whose owners have not been seen to stop on this node.</summary>
+    [Key(15)]
+    public ImmutableArray<string> ServerWrites { get; init; } = [];
+
     [IgnoreMember]
     public string? UniqueName => null;
 

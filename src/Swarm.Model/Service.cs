@@ -77,6 +77,10 @@ public sealed record Service : VersionedRecord, IStoreObject
     [Key(17)]
     public string DataName { get; init; } = "";
 
+    /// <summary>While it has no replicas: the sources that its replicas were writing to before, and may write to again.</summary>
+    [Key(18)]
+    public ImmutableArray<string> SplitSources { get; init; } = [];
+
     /// <summary>A service being removed releases its name immediately.</summary>
     [IgnoreMember]
     public string? UniqueName => PendingDelete ? null : Spec.Annotations.Name;

@@ -31,6 +31,19 @@ internal static class StorageList
         where pair.Storage is > Storage.None and <= Storage.ServerVolume
         select pair;
 
-    internal static IEnumerable<(Mount Mount, Storage Storage)> ReportedBy(SwarmTask task) =>
-        Parse(task.Spec, task.Status.Container?.Storage);
+    internal static IEnumerable<(Mount Mount, Storage Storage)> ReportedBy(SwarmTask task) => Parse(task.Spec, ReportOf(task));
+
+    /// <summary>Returns what the task's node has reported, or else what it is expected to.</summary>
+    internal static string KnownOf(SwarmTask task) => ReportOf(task) is [_, ..] reported ? reported : task.ExpectedStorage;
+
+    /// <summary>An older node reports only the targets of its local paths.</summary>
+    private static string ReportOf(SwarmTask task) =>
+        task.Status.Container switch
+        {
+            { Storage: [_, ..] list } => list,
+            { LocalBinds: [_, ..] targets } => Format(
+                task.Spec.Container.Mounts.Select(mount => targets.Split('\n').Contains(mount.Target) ? Storage.Path : Storage.None)
+            ),
+            _ => "",
+        };
 }

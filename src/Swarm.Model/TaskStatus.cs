@@ -80,7 +80,7 @@ public sealed record ContainerStatus : VersionedRecord
     [Key(2)]
     public int ExitCode { get; init; }
 
-    /// <summary>Only older nodes write this. <see cref="Storage"/> has taken its place.</summary>
+    /// <summary>For older leaders, which do not know <see cref="Storage"/>: the targets of its local paths, one in each line.</summary>
     [Key(3)]
     public string LocalBinds { get; init; } = "";
 

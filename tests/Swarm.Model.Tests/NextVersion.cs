@@ -70,9 +70,12 @@ public sealed record Service : VersionedRecord
     public string DataName { get; init; } = "";
 
     [Key(18)]
-    public string Owner { get; init; } = "nobody";
+    public ImmutableArray<string> SplitSources { get; init; } = [];
 
     [Key(19)]
+    public string Owner { get; init; } = "nobody";
+
+    [Key(20)]
     public ImmutableSortedDictionary<string, long> Budget { get; init; } =
         ImmutableSortedDictionary<string, long>.Empty.WithComparers(StringComparer.Ordinal);
 }

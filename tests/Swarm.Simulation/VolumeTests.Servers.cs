@@ -41,6 +41,20 @@ public sealed partial class VolumeTests
         Until(() => Active("shop_db").Exists(task => task.NodeId != home.Id && task.Status.State == TaskState.Running));
     }
 
+    [Fact]
+    public void Replica_on_a_file_server_does_not_wait_for_a_node_on_which_it_was_seen_to_stop()
+    {
+        var home = Run(OnServer);
+        Apply(OnServer with { Replicas = 0 });
+        Settle();
+        _world.Call(home.Link.Cut);
+        Until(() => View.Nodes.Find(home.Id)!.Status.State == NodeState.Down);
+
+        Apply(OnServer);
+
+        Until(() => Active("shop_db").Exists(task => task.Status.State == TaskState.Running));
+    }
+
     [Theory]
     [MemberData(nameof(FewSeeds))]
     public void File_server_never_gets_two_writers(int seed)

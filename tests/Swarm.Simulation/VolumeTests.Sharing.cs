@@ -50,12 +50,32 @@ public sealed partial class VolumeTests
         _world.Checks.Volumes.AreEnforced = false;
         Run(Uploader);
 
+        foreach (var version in new ulong[] { 0, 1, 2 })
+        {
+            Ask(() => UpdateAsync(Uploader with { Replicas = 0, Task = Uploader.Task with { ForceUpdate = version } }));
+        }
+
         Ask(() => UpdateAsync(Uploader with { Replicas = 3 }));
         Settle();
 
         Assert.Equal(3, Active("web").Count);
         Assert.Empty(Conditions());
         Assert.Contains("volume more", RefusalOf(() => UpdateAsync(Spec("web", 3, "uploads", "more"))));
+    }
+
+    [Fact]
+    public void Rollback_does_not_give_replicas_the_path_of_a_single_one()
+    {
+        var path = Mounting(mount => mount with { Type = MountType.Bind, Source = "/srv/up" });
+        Ask(() => Control.CreateAsync(path with { Replicas = 1 }, default));
+        Settle();
+        Ask(() => UpdateAsync(Mounting(mount => mount with { Type = MountType.Bind, Source = "/srv/up", ReadOnly = true })));
+        Settle();
+
+        Assert.Contains(
+            "/srv/up",
+            RefusalOf(() => Control.RollbackAsync("web", View.Services.Single().Meta.Version, revision: 1, default))
+        );
     }
 
     [Fact]

@@ -134,6 +134,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("crashes.snapshot"))), GoldenCrashes.All);
 
     [Fact]
+    public void Records_of_the_first_file_servers_and_host_names_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("mounts.snapshot"))), GoldenMounts.All);
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");

@@ -43,6 +43,7 @@ internal static class InventoryEndpoints
         var others = item.Holders.Where(id => id != nodeId && DataItem.IsInReach(view, id)).ToArray();
         var (remains, nodes, at) = item.FallbackWithout(view, nodeId) switch
         {
+            _ when item.IsOnServer => (DataEntry.OnServer, [], null),
             _ when item.Parts.All(holders => holders.Any(others.Contains)) => ("current", others, null),
             null => ("nothing", [], null),
             { NodeId: "" } backup => (backup.Kind, [], backup.At),

@@ -99,7 +99,7 @@ internal static class UpgradeCheckCommand
             return null;
         }
 
-        var isOnDisk = data.Any(entry => entry.Name == mount.Source && entry.Remains != "file server");
+        var isOnDisk = data.Any(entry => entry.Name == mount.Source && entry.Remains != DataEntry.OnServer);
         var wasTied =
             mount.Mount.Type == MountType.Bind && isOnDisk && spec.Mode?.Replicated is not null && !MachinePaths.Include(mount.Source);
         var isOfStack = spec.Label(ProjectLabels.KeepsVolumes) is not null;

@@ -19,7 +19,7 @@ internal sealed record DataList(
 );
 
 /// <summary>A piece of data on one node. The node is empty if none has it.</summary>
-/// <param name="Remains">What outlives that node: current, standby, old copy, backup or nothing.</param>
+/// <param name="Remains">What outlives that node: current, file server, standby, old copy, backup or nothing.</param>
 /// <param name="RemainsOn">The host names of the nodes that have it.</param>
 /// <param name="RemainsFrom">The time of a remaining copy that is not current.</param>
 internal sealed record DataEntry(
@@ -34,6 +34,8 @@ internal sealed record DataEntry(
     DateTimeOffset? RemainsFrom
 )
 {
+    internal const string OnServer = "file server";
+
     /// <summary>Whether the managers store it, as they do images and sent files.</summary>
     public bool IsOnManagers { get; init; }
 

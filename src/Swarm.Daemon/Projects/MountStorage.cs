@@ -3,12 +3,15 @@ using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Linux;
 using Swarm.Model;
+using ContainerStatus = Swarm.Model.ContainerStatus;
 
 namespace Swarm.Daemon;
 
 /// <summary>Says what is behind a mount on this node. It never touches a file server, which may hang.</summary>
 internal sealed class MountStorage(ContainerEngine engine, DockerPaths docker)
 {
+    private const string Label = "swarm.task.storage";
+
     /// <summary>The kernel's limit for the links in one path.</summary>
     private const int MaxLinks = 40;
 
@@ -43,8 +46,28 @@ internal sealed class MountStorage(ContainerEngine engine, DockerPaths docker)
             ?? new("/", "/", "", IsReadOnly: false);
     }
 
-    /// <summary>Returns <see cref="ContainerStatus.Storage"/>. The mounts of the task's spec come first in its container.</summary>
-    internal string ListOf(IEnumerable<MountRequest> mounts) => StorageList.Format(mounts.Select(Of));
+    /// <summary>Notes in a request what is behind its mounts now. After a reboot, a file server may be missing.</summary>
+    internal ContainerCreateRequest Labelled(ContainerCreateRequest request) =>
+        StorageList.Format(request.HostConfig!.Mounts!.Select(Of)) is [_, ..] list
+            ? request with
+            {
+                Labels = new(request.Labels!) { [Label] = list },
+            }
+            : request;
+
+    /// <summary>Returns a status with the storage of a container that has started. The mounts of the task's spec come first in it.</summary>
+    internal ContainerStatus Describe(Container container)
+    {
+        var mounts = container.Record.HostConfig.Mounts ?? [];
+
+        // An older daemon has noted nothing.
+        var list = container.Record.Config.Labels?.GetValueOrDefault(Label)
+            ?? StorageList.Format(container.State.IsRunning ? mounts.Select(Of) : []);
+        var local = mounts.Zip(list).Where(pair => pair.First.Type == "bind" && pair.Second - '0' == (int)Storage.Path);
+        return container.State.StartedAt is null
+            ? new()
+            : new() { Storage = list, LocalBinds = string.Join('\n', local.Select(pair => pair.First.Target)) };
+    }
 
     /// <summary>Returns whether replicas on different nodes can use a path or a volume without getting different data.</summary>
     internal bool HasNoCopyOf(string source)

@@ -75,7 +75,7 @@ internal sealed class ContainerExecutor(
                 request,
                 isChecked: request.Healthcheck is not null || image?.Healthcheck is not null
             );
-            await engine.CreateAsync(task.Name, request, cancellation, privateFiles: privateFiles);
+            await engine.CreateAsync(task.Name, survey.Storage.Labelled(request), cancellation, privateFiles: privateFiles);
         }
         catch (Exception e) when (e is EngineException or TemplateException)
         {
@@ -278,10 +278,14 @@ internal sealed class ContainerExecutor(
         try
         {
             return StorageList
-                .Parse(task.Spec, task.ExpectedStorage)
+                .Parse(task.Spec, StorageList.KnownOf(task))
+                .Where(expected => expected.Storage.IsOnServer())
                 .Select(expected => TaskContainer.Mount(expected.Mount, template))
                 .Where(mount => !survey.Storage.Of(mount).IsOnServer())
-                .Select(mount => $"the task's data is on a file server, but {mount.Source} is local on this node: mount the server there")
+                .Select(mount =>
+                    $"the task's data is on a file server, but {mount.Source} is local on this node. "
+                    + "Mount the server there. To leave it, copy the files to another path or volume"
+                )
                 .FirstOrDefault();
         }
         catch (TemplateException e)
@@ -312,12 +316,11 @@ internal sealed class ContainerExecutor(
     }
 
     private ContainerStatus StatusOf(Container container) =>
-        new()
+        survey.Storage.Describe(container) with
         {
             ContainerId = container.Id,
             Pid = container.State.Pid,
             ExitCode = container.State.ExitCode,
-            Storage = container.State.StartedAt is null ? "" : survey.Storage.ListOf(container.Record.HostConfig.Mounts ?? []),
             Hostname = container.Record.Config.Hostname is { } name && !container.Id.StartsWith(name, StringComparison.Ordinal) ? name : "",
             AnonymousVolumes = string.Join(
                 '\n',

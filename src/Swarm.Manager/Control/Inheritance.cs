@@ -1,5 +1,6 @@
 using Swarm.Manager.Volumes;
 using Swarm.Model;
+using Swarm.Model.Templates;
 using Swarm.Store;
 
 namespace Swarm.Manager.Control;
@@ -27,36 +28,65 @@ internal static class Inheritance
         select $"{TerminalText.Printable(volume.Anonymous!.Target)} continues with the data of the removed service {spec.Annotations.Name}. "
             + $"To start without it, remove the service, and then the volume {volume.Name}";
 
-    /// <summary>Returns the <see cref="Service.DataName"/> for a spec. It changes only if the spec gains the data of another service.</summary>
+    /// <summary>
+    /// Returns the <see cref="Service.DataName"/> for a spec. That of an existing service changes only if other data takes the place of
+    /// its own.
+    /// </summary>
     internal static string NameOf(StoreView view, ServiceSpec spec, Service? current)
     {
-        var known = current?.Spec.Task.Container.Mounts.Select(MountClass.SourceOf) ?? [];
-        var gained = MountClass
-            .AllOf(spec)
-            .Where(mount => mount.IsOwned && mount.HoldsData)
-            .Select(mount => mount.Source)
-            .Except(known)
-            .ToList();
+        var (before, own) = (current is null ? null : DataOf(current.Spec), DataOf(spec));
+        var isGained = before is null || own.Exists(data => before.Exists(old => old.Target == data.Target && old.Name != data.Name));
+        if (own.Count == 0 || !isGained)
+        {
+            return current?.DataName ?? "";
+        }
+
+        var names = own.Select(data => data.Name).Except(before?.Select(old => old.Name) ?? []).ToList();
         var predecessors =
-            from removed in gained.Count == 0 ? [] : RemovedServices.In(view)
-            let hasSameName = LocalName(removed.Annotations) == LocalName(spec.Annotations)
-            let hasSameData = removed.Mounts.Any(mount =>
-                mount is { ReadOnly: false, Source.Length: > 0 } && gained.Contains(MountClass.SourceOf(mount))
-            )
-            where hasSameData && (removed.Repository == RepositoryOf(spec) || hasSameName && IsSameProgram(removed, spec))
+            from removed in RemovedServices.In(view)
+            where IsTakenOver(removed, spec, names) && IsSameProgram(removed, spec)
             where !view.Services.Any(other => !other.PendingDelete && other.Id != current?.Id && other.DataName == removed.NameOfData)
-            orderby hasSameName descending
+            orderby removed.Annotations.Name == spec.Annotations.Name descending, HasSameLocalName(removed, spec) descending
             select removed.NameOfData;
         return predecessors.FirstOrDefault(current?.DataName ?? "");
     }
 
     internal static string RepositoryOf(ServiceSpec spec) => RemovedService.RepositoryOf(spec.Task.Container.Image);
 
+    /// <summary>Returns the sources that a service has to itself, as its first slot names them.</summary>
+    private static List<(string Name, string Target)> DataOf(ServiceSpec spec) =>
+        [
+            .. from mount in MountClass.AllOf(spec)
+            where mount is { IsOwned: true, HoldsData: true, Source.Length: > 0 }
+            select (NameScope.Of(VolumeMap.Prototype(new() { Spec = spec }, 1), mount.Source).Name, mount.Mount.Target),
+        ];
+
+    /// <summary>Unrelated services mount the same paths, such as /etc/localtime. So paths count only if they were all of the data.</summary>
+    private static bool IsTakenOver(RemovedService removed, ServiceSpec spec, List<string> names)
+    {
+        var data = DataOf(
+            new()
+            {
+                Annotations = removed.Annotations,
+                Task = new() { Container = new() { Mounts = removed.Mounts } },
+            }
+        );
+        var common = data.FindAll(one => names.Contains(one.Name));
+        var isComplete = common.Count == data.Count || removed.Annotations.Name == spec.Annotations.Name;
+        return common.Exists(one => isComplete || !one.Name.StartsWith('/'));
+    }
+
     /// <summary>A built image is named after its stack, and older managers have recorded no image.</summary>
-    private static bool IsSameProgram(RemovedService removed, ServiceSpec spec) =>
-        removed.Repository.Length == 0
-        || removed.Annotations.Name == spec.Annotations.Name
-        || spec.Annotations.Labels.ContainsKey(ProjectLabels.Built);
+    private static bool IsSameProgram(RemovedService removed, ServiceSpec spec)
+    {
+        var mayBeRenamed = removed.Repository.Length == 0 || spec.Annotations.Labels.ContainsKey(ProjectLabels.Built);
+        return removed.Repository == RepositoryOf(spec)
+            || removed.Annotations.Name == spec.Annotations.Name
+            || (mayBeRenamed && HasSameLocalName(removed, spec));
+    }
+
+    private static bool HasSameLocalName(RemovedService removed, ServiceSpec spec) =>
+        LocalName(removed.Annotations) == LocalName(spec.Annotations);
 
     private static string LocalName(Annotations service) =>
         service.Labels.TryGetValue(StackName.Label, out var stack) && service.Name.StartsWith($"{stack}_", StringComparison.Ordinal)

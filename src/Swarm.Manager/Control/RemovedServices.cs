@@ -62,7 +62,7 @@ internal static class RemovedServices
 
     /// <summary>The options for a file server may have a password, which must not outlive its service.</summary>
     private static Mount WithoutOptions(MountClass mount) =>
-        mount is { Place: MountPlace.Server or MountPlace.Device, Mount.VolumeDriver: { } driver }
+        mount.Mount.VolumeDriver is { } driver && new VolumeDevice(driver.Options).BoundPath is null
             ? mount.Mount with
             {
                 VolumeDriver = driver with { Options = driver.Options.RemoveRange(driver.Options.Keys.Except(["type"])) },

@@ -40,7 +40,11 @@ internal static class ServiceWrites
         References.Check(view, spec, service.Id);
         VolumeSharing.Check(view, spec, service);
         spec = ScaleRule.WithReplicas(spec, service.Spec);
-        var updated = Revisions.Change(service, spec, author, view.Now) with { DataName = Inheritance.NameOf(view, spec, service) };
+        var updated = Revisions.Change(service, spec, author, view.Now) with
+        {
+            DataName = Inheritance.NameOf(view, spec, service),
+            SplitSources = VolumeSharing.KeptFor(spec, service),
+        };
 
         // A request that finds an update unfinished tries that again, so a rollback afterwards undoes the update.
         var isRepeated = !SpecChanges.Differ(service.Spec, spec) && !new Slots.UpdateTerms(service).IsUnfinished;

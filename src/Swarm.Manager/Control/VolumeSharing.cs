@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using Swarm.Manager.Images;
 using Swarm.Manager.Requests;
 using Swarm.Manager.Scaling;
+using Swarm.Manager.Scheduling.Filters;
 using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Model.Templates;
@@ -35,18 +37,24 @@ internal static class VolumeSharing
     }
 
     /// <summary>For a spec that was accepted earlier, and is now combined with another number of replicas.</summary>
-    /// <exception cref="ControlException">The replicas would split a volume that has had one owner.</exception>
+    /// <exception cref="ControlException">The replicas would split data that has had one owner.</exception>
     internal static void Check(StoreView view, ServiceSpec spec, Service? current)
     {
-        var (map, task) = (new VolumeMap(view), VolumeMap.Prototype(new Service { Spec = spec }, 1));
-        if (
-            NewSplitsOf(spec, current).FirstOrDefault(split => map.Find(task, NameScope.Of(task, split.Source).Name)?.HasData() == true) is
-            { } owned
-        )
+        if (NewSplitsOf(spec, current).FirstOrDefault(HasOwner) is { } owned)
         {
             throw Refusal(spec, owned);
         }
+
+        bool HasOwner(MountClass split)
+        {
+            var task = VolumeMap.Prototype(new Service { Spec = spec }, 1);
+            return new VolumeMap(view).Find(task, NameScope.Of(task, split.Source).Name)?.HasData() == true
+                || view.Nodes.Any(node => node.BindData.Contains(BindHome.KeyOf(task, split.Source)));
+        }
     }
+
+    /// <summary>Returns the <see cref="Service.SplitSources"/> of a service that gets a spec.</summary>
+    internal static ImmutableArray<string> KeptFor(ServiceSpec spec, Service current) => spec.Replicas > 0 ? [] : [.. DeployedIn(current)];
 
     /// <summary>Returns the mounts that are split now, or after automatic scaling.</summary>
     internal static IEnumerable<MountClass> SplitsOf(ServiceSpec? spec) =>
@@ -54,11 +62,11 @@ internal static class VolumeSharing
             ? []
             : MountClass.AllOf(spec with { Replicas = ScaleRule.Of(spec)?.Max ?? spec.Replicas }).Where(mount => mount.IsSplit);
 
-    private static IEnumerable<MountClass> NewSplitsOf(ServiceSpec spec, Service? current)
-    {
-        var deployed = SplitsOf(current?.Spec).Concat(SplitsOf(current?.PreviousSpec)).Select(split => split.Source);
-        return SplitsOf(spec).ExceptBy(deployed, split => split.Source);
-    }
+    private static IEnumerable<MountClass> NewSplitsOf(ServiceSpec spec, Service? current) =>
+        SplitsOf(spec).ExceptBy(current is null ? [] : DeployedIn(current), split => split.Source);
+
+    private static IEnumerable<string> DeployedIn(Service service) =>
+        SplitsOf(service.Spec).Concat(SplitsOf(service.PreviousSpec)).Select(split => split.Source).Union(service.SplitSources);
 
     private static ControlException Refusal(ServiceSpec spec, MountClass split)
     {

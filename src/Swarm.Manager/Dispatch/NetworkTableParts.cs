@@ -103,7 +103,9 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
         {
             NodeId = task.NodeId,
             Addresses = attachment.Addresses,
-            Names = task.Spec.Attached is null ? [task.Name, .. HostnamesOf(task, isServing)] : attachment.Aliases,
+            Names = task.Spec.Attached is null
+                ? [task.Name, .. HostnamesOf(task, isServing && node is { Status.State: not NodeState.Down })]
+                : attachment.Aliases,
             ServiceId = task.ServiceId,
             IsServing = isServing && node is { Status.State: not NodeState.Down },
             Route = Network.Ingress ? SiteCatalog.RouteTo(view, task) : null,
@@ -233,24 +235,22 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
 
     /// <summary>
     /// A host name that identifies the task resolves from its start, because the members of a cluster become healthy only together. A name
-    /// that all replicas have leads only to those that serve.
+    /// that all replicas have leads only to those that serve, and an alias of the service keeps leading to its virtual address.
     /// </summary>
     private IEnumerable<string> HostnamesOf(SwarmTask task, bool isServing)
     {
-        if (
-            Network.Ingress
-            || task.Status.Container is not { ContainerId.Length: >= ShortId } container
-            || task.DesiredState > TaskState.Running
-            || task.Run is not null
-        )
+        var isReplica = task is { DesiredState: <= TaskState.Running, Run: null };
+        if (Network.Ingress || !isReplica || task.Status.Container is not { ContainerId.Length: >= ShortId } container)
         {
             return [];
         }
 
-        var asked = task.Spec.Container.Hostname;
-        var isOwn = container.Hostname.Length > 0 && (container.Hostname != asked || task.IsSingle);
         var name = container.Hostname.Length > 0 ? container.Hostname : container.ContainerId[..ShortId];
-        return (isOwn || isServing) && name.Length <= MaxHostname ? [name] : [];
+        var isOwn = container.Hostname.Length > 0 && (name != task.Spec.Container.Hostname || task.IsSingle);
+        var isOfService = task.Spec.Networks.Any(one =>
+            one.Target == Network.Id && one.Aliases.Contains(name, StringComparer.OrdinalIgnoreCase)
+        );
+        return (isOwn || isServing) && !isOfService && name.Length <= MaxHostname ? [name] : [];
     }
 
     private bool ServesWhileStarting(StoreView view, SwarmTask task) =>

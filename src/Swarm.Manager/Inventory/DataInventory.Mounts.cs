@@ -38,7 +38,10 @@ internal sealed partial class DataInventory
             from key in node.ServerData
             select EntryOf(node, key) into entry
             group entry by entry.Name into same
-            select ItemOf([.. same]);
+            select ItemOf([.. same]) with
+            {
+                IsOnServer = true,
+            };
         return onDisks.Concat(onServers).Where(item => item.Name.Length > 0);
     }
 

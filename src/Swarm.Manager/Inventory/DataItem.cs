@@ -45,6 +45,9 @@ internal sealed record DataItem(
 
     internal DateTimeOffset? BackedUpAt { get; init; }
 
+    /// <summary>Whether it is on a file server. Its holder is then only a node that can read it.</summary>
+    internal bool IsOnServer { get; init; }
+
     /// <summary>Whether the managers store it. A leave deletes such data, and spares all other.</summary>
     internal bool IsContent => Kind is DataKind.Files or DataKind.Image or DataKind.Repository;
 
@@ -70,7 +73,8 @@ internal sealed record DataItem(
 
     /// <summary>Only content has other holders. A former manager among them may be leaving at the same time.</summary>
     internal bool HasLastCopyOn(StoreView view, string nodeId) =>
-        Parts.Any(holders =>
+        !IsOnServer
+        && Parts.Any(holders =>
             holders.Contains(nodeId)
             && !holders.Any(other => other != nodeId && IsInReach(view, other) && view.Nodes.Find(other)!.Spec.Role == NodeRole.Manager)
         );

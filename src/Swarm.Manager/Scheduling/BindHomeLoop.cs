@@ -19,7 +19,7 @@ internal sealed class BindHomeLoop : ControlLoop
 
     /// <summary>A task that has not reported yet counts from the moment at which it may start.</summary>
     private static readonly TableIndex<SwarmTask> Writers = TableIndex<SwarmTask>.Where(task =>
-        task.Status.Container?.Storage.Length > 0
+        task.Status.Container is { Storage.Length: > 0 } or { LocalBinds.Length: > 0 }
             ? task.DesiredState is TaskState.Running or TaskState.Shutdown && !task.IsWithdrawn
             : task is { ExpectedStorage.Length: > 0, DesiredState: TaskState.Running, Status.State: <= TaskState.Running }
     );
@@ -48,25 +48,25 @@ internal sealed class BindHomeLoop : ControlLoop
         var byNode = homes.Concat(common).ToLookup(claim => claim.Task.NodeId);
         foreach (var node in view.Nodes)
         {
-            var (own, shared, onServer) = (
-                Next(node.BindData, claim => claim.Data is { IsOwned: true, Place: not MountPlace.Server }),
-                node.SharedBinds.Except(released)
-                    .Union(Here(claim => claim.Data is { IsOwned: false, Place: not MountPlace.Server }))
-                    .ToList(),
-                Next(node.ServerData, claim => claim.Data.Place == MountPlace.Server)
-            );
-            var isSame =
-                own.SequenceEqual(node.BindData) && shared.SequenceEqual(node.SharedBinds) && onServer.SequenceEqual(node.ServerData);
-            if (!isSame && batch.HasRoom(1))
+            var servers = Bounded(view, Next(node.ServerData, claim => claim.Data.Place == MountPlace.Server));
+            var writes = node.ServerWrites.Where(entry => MayBeWritten(view, node, entry));
+            var next = node with
             {
-                batch.Update(
-                    node with
-                    {
-                        BindData = Bounded(view, own),
-                        SharedBinds = Bounded(view, shared),
-                        ServerData = Bounded(view, onServer),
-                    }
-                );
+                BindData = Bounded(view, Next(node.BindData, claim => claim.Data is { IsOwned: true, Place: not MountPlace.Server })),
+                SharedBinds = Bounded(
+                    view,
+                    [
+                        .. node
+                            .SharedBinds.Except(released)
+                            .Union(Here(claim => claim.Data is { IsOwned: false, Place: not MountPlace.Server })),
+                    ]
+                ),
+                ServerData = servers,
+                ServerWrites = [.. writes.Union(Here(claim => claim.Task.Status.State <= TaskState.Running)).Intersect(servers)],
+            };
+            if (!ListsOf(node).Zip(ListsOf(next)).All(pair => pair.First.SequenceEqual(pair.Second)) && batch.HasRoom(1))
+            {
+                batch.Update(next);
             }
 
             IEnumerable<string> Here(Func<Claim, bool> belongs) => byNode[node.Id].Where(belongs).Select(claim => claim.Key);
@@ -79,6 +79,17 @@ internal sealed class BindHomeLoop : ControlLoop
         }
     }
 
+    private static ImmutableArray<string>[] ListsOf(Node node) => [node.BindData, node.SharedBinds, node.ServerData, node.ServerWrites];
+
+    /// <summary>The managers give up the tasks of a silent node, so only a node that responds can show that none is left.</summary>
+    private static bool MayBeWritten(StoreView view, Node node, string entry) =>
+        !DataItem.IsInReach(view, node.Id)
+        || view.TasksOnNode(node.Id)
+            .Where(task => task.Status.State <= TaskState.Running)
+            .Any(task =>
+                task.Spec.Container.Mounts.Any(mount => BindHome.KeyOf(task, mount) == entry || BindHome.KeyOf(task, mount.Source) == entry)
+            );
+
     private static ImmutableArray<string> Bounded(StoreView view, List<string> entries)
     {
         var unused = entries.Where(entry => view.Services.FindByName(BindHome.Parse(entry).Service) is null);
@@ -86,8 +97,9 @@ internal sealed class BindHomeLoop : ControlLoop
     }
 
     private static bool Concerns(StoreView view, StoreChange change) =>
-        change.New switch
+        change.Object switch
         {
+            SwarmTask task when view.Nodes.Find(task.NodeId)?.ServerWrites.IsEmpty == false => true,
             SwarmTask task => Writers.Includes(task) && BindHome.DataOf(view, task).Any(),
             Service service => !service.Spec.Task.Container.Mounts.IsEmpty,
             Node node => node.Status.State != (change.Old as Node)?.Status.State,

@@ -176,8 +176,7 @@ internal sealed partial class SchedulingLoop
         {
             Service service => !service.Spec.Task.Container.Mounts.IsEmpty
                 || change.Old is Service { Spec.Task.Container.Mounts.IsEmpty: false },
-            SwarmTask task => task.Status.State.IsTerminal()
-                && (!task.ExclusiveVolumes.IsEmpty || StorageList.ReportedBy(task).Any(found => found.Storage.IsOnServer())),
+            SwarmTask task => !task.ExclusiveVolumes.IsEmpty && task.Status.State.IsTerminal(),
             var other => other is Node or Cluster,
         };
 }

@@ -17,7 +17,11 @@ public sealed class InventoryTableTests : IAsyncLifetime
             image: built-$V
             volumes: ["own:/d/own", "/d/anonymous", "/srv/$V:/d/bind", "./$V:/site:ro"]
             deploy: {<<: *quick, replicas: "${ONE:-1}"}
-          two: {<<: *box, image: "$REGISTRY/team/$V", volumes: ["shared:/d/shared"], deploy: {<<: *quick, replicas: "${TWO:-2}"}}
+          two:
+            <<: *box
+            image: "$REGISTRY/team/$V"
+            volumes: ["shared:/d/shared"]
+            deploy: {<<: *quick, replicas: "${TWO:-2}", labels: [swarm.volume=shared]}
         volumes: {own: {name: own-$V}, shared: {name: shared-$V}}
         """;
 

@@ -47,6 +47,13 @@ public abstract class ProjectLab : IAsyncLifetime
         Lab = await LabApi.UpAsync(_host, options, _ => { }, default);
     }
 
+    /// <summary>Replaces all nodes with new machines of the same names.</summary>
+    internal async Task ReplaceLabAsync()
+    {
+        await LabApi.DownAsync(_host, Name, default);
+        await InitializeAsync();
+    }
+
     public async ValueTask DisposeAsync()
     {
         await LabApi.DownAsync(_host, Name, default);

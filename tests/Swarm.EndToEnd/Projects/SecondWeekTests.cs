@@ -14,7 +14,7 @@ public sealed class SecondWeekTests : ProjectLab
         Write("app/code", "two");
         var choice = await RefusedAsync("./app has changed here, and tasks have written to it");
         Edit("replicas: 1", "labels: [swarm.volume=disposable]");
-        await RefusedAsync("Remove the label, and add :files");
+        await RefusedAsync("Remove the label. swarm.volume.disposable takes");
         Edit("labels: [swarm.volume=disposable]", "replicas: 1");
         Follow(choice, "files");
         Assert.Contains("stays in volume shop_dir_app", await ConvergeAsync(), StringComparison.Ordinal);
@@ -163,7 +163,8 @@ public sealed class SecondWeekTests : ProjectLab
         await StartAsync("'./site:/site'");
         Assert.Contains("add :ro or :files", (await RunAsync("service", "scale", "shop_db=2")).Error, StringComparison.Ordinal);
         Edit("replicas: 1", "replicas: 2");
-        Assert.Matches("./site:/site +undeclared +set aside for 7 days +yes", await ConvergeAsync());
+        await RefusedAsync("cannot share the data in ./site");
+        await StartWithOlderCopiesAsync();
         await InTaskAsync("echo cat >/site/photo", "shop_db.1");
 
         Write("site/index", "two");
@@ -180,7 +181,7 @@ public sealed class SecondWeekTests : ProjectLab
     }
 
     [Fact]
-    public async Task Anonymous_volumes_survive_until_a_failover_and_can_get_a_name()
+    public async Task Anonymous_volumes_are_kept_and_can_get_a_name()
     {
         Write("Dockerfile", "FROM busybox\nVOLUME /db");
         await OkAsync("build", "-qt", "store", Folder);
@@ -194,7 +195,7 @@ public sealed class SecondWeekTests : ProjectLab
             volumes: {named: {}}
             """
         );
-        Assert.Matches("/db +anonymous +kept until a failover +yes, without its data", await ConvergeAsync());
+        Assert.Matches("/db +anonymous +kept in an anonymous volume +until a task writes", await ConvergeAsync());
         var (node, list) = (await NodeAsync(), "find /db /own /fresh -type f");
         await InTaskAsync("touch /db/a /own/b /fresh/c");
         await OkAsync("service", "update", "--force", "shop_db");
@@ -253,7 +254,7 @@ public sealed class SecondWeekTests : ProjectLab
     public async Task Written_copy_of_a_single_replica_can_become_data()
     {
         Write("site/index", "one");
-        await StartAsync("'./site:/site'", replicas: 2);
+        await StartWithOlderCopiesAsync();
         File.Move($"{Folder}/site/index", $"{Folder}/site/other");
         await RefusedAsync("Deploy from a checkout that has them");
         Write("site/index", "one");
@@ -272,7 +273,7 @@ public sealed class SecondWeekTests : ProjectLab
     public async Task Copy_that_was_set_aside_can_be_taken_and_become_data()
     {
         Write("site/index", "one");
-        await StartAsync("'./site:/site'", replicas: 2);
+        await StartWithOlderCopiesAsync();
         await InTaskAsync("echo cat >/site/photo", "shop_db.1");
         await OkAsync("service", "update", "--force", "shop_db");
         await ExpectAsync("use one replica and add :data", "doctor");
@@ -326,6 +327,21 @@ public sealed class SecondWeekTests : ProjectLab
         await ConvergeAsync("--force");
         await OkAsync("cp", $"{Folder}/table", "shop_db:/data");
         Assert.Equal("order", await InTaskAsync("cat /data/table"));
+    }
+
+    /// <summary>Leaves two replicas as release 1.4 has deployed them, with a copy of an undeclared source for each.</summary>
+    private async Task StartWithOlderCopiesAsync()
+    {
+        await StartAsync("'./site:/site:files'", replicas: 2);
+        string[] labels =
+        [
+            "--label-add",
+            "swarm.stack.kinds=./site:/site:undeclared:",
+            "--container-label-add",
+            "swarm.stack.mounts=./site",
+        ];
+        await OkAsync(["service", "update", .. labels, "shop_db"]);
+        Edit("./site:/site:files", "./site:/site");
     }
 
     private Task<string> StartAsync(string volumes, int replicas = 1)

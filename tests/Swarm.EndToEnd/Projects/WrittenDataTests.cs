@@ -30,12 +30,13 @@ public sealed class WrittenDataTests : ProjectLab
     [Theory]
     [InlineData("recover", "row")]
     [InlineData("discard", "")]
-    public async Task Failover_without_the_volume_of_an_image_is_a_failure_until_somebody_chooses(string choice, string rows)
+    public async Task Failover_of_a_replica_that_was_single_is_a_failure_until_somebody_chooses(string choice, string rows)
     {
-        await StartDatabaseAsync();
+        await StartDatabaseAsync(Database.Replace("./init:/init", "./init:/init:ro", StringComparison.Ordinal));
+        await OkAsync("service", "scale", "shop_db=2");
         await Lab.KillAsync(["w1"], daemonOnly: false, default);
-        await RunsOnAsync("m1");
-        Assert.Equal("/init/seed", await InTaskAsync("find /image /init -type f"));
+        await ExpectAsync("shop_db.1 m1 Running", "service", "ps", "--format", "{{.Name}} {{.Node}} {{.CurrentState}}", "shop_db");
+        Assert.Equal("/init/seed", await InTaskAsync("find /image /init -type f", "shop_db.1"));
         await ExpectAsync("shop_db has failed over without its data in /image, which is on node w1", "doctor");
         Assert.Contains("shop_db", (await RunAsync("node", "rm", "w1")).Error, StringComparison.Ordinal);
 
@@ -47,37 +48,6 @@ public sealed class WrittenDataTests : ProjectLab
         await ExpectNoAsync("has failed over", "doctor");
         await ConvergeAsync();
         Assert.Equal(rows, await InTaskAsync("cat /image/table 2>/dev/null || true"));
-    }
-
-    [Fact]
-    public async Task Node_that_returns_before_the_successor_is_healthy_keeps_its_task_and_its_data()
-    {
-        await BuildStoreAsync();
-        Compose("  db: {<<: *box, image: store, healthcheck: {test: test -e /image/table, interval: 200ms}, deploy: *quick}");
-        await OkAsync("node", "update", "--availability", "pause", "m1");
-        await DeployAsync();
-        await ExpectAsync("row", "exec", "shop_db", "sh", "-c", "echo row | tee /image/table");
-        await RunsOnAsync("w1");
-        await OkAsync("node", "update", "--availability", "active", "m1");
-        await ExpectNoAsync(Unwritten, "volume", "ls", "--cluster");
-
-        await Lab.PauseAsync(["w1"], default);
-        await ExpectAsync("m1 Starting", "service", "ps", "--format", "{{.Node}} {{.CurrentState}}", "shop_db");
-        await Lab.ResumeAsync(["w1"], default);
-        await UntilAsync(
-            "prints only w1",
-            nodes => nodes == "w1",
-            "service",
-            "ps",
-            "-f",
-            "desired-state=running",
-            "--format",
-            "{{.Node}}",
-            "shop_db"
-        );
-        await OkAsync("service", "update", "--force", "--no-healthcheck", "shop_db");
-        Assert.Equal("row", await InTaskAsync("cat /image/table"));
-        await ExpectNoAsync("volume shop_db", "doctor");
     }
 
     [Fact]
@@ -245,11 +215,11 @@ public sealed class WrittenDataTests : ProjectLab
     }
 
     /// <summary>Returns the name of its anonymous volume.</summary>
-    private async Task<string> StartDatabaseAsync()
+    private async Task<string> StartDatabaseAsync(string service = Database)
     {
         await BuildStoreAsync();
         Write("init/seed", "1");
-        Compose(Database);
+        Compose(service);
         await ConvergeOnWorkerAsync();
         await InTaskAsync("echo row >/image/table");
         await UntilAsync(

@@ -63,13 +63,25 @@ internal sealed class RestoredData(StateBackup backup)
         var task = VolumeMap.Prototype(service, 1);
         var own = HasOnlySpecs ? BindHome.MountsOf(service.Spec, task) : [];
         var unrecorded = own.Concat(HasAllData ? [] : BindHome.SharedMountsOf(service.Spec, task));
-        return [.. unrecorded.Select(mount => Awaited(service, mount.Source, mount.Source, null)), .. RecordedBindMountsOf(service)];
+        return
+        [
+            .. unrecorded.Select(MountClass.SourceOf).Select(path => Awaited(service, path, path, null)),
+            .. RecordedBindMountsOf(service),
+        ];
     }
 
+    /// <summary>A new machine may have an empty directory where the old one had mounted a file server, so such a path counts too.</summary>
     private IEnumerable<AwaitedData> RecordedBindMountsOf(Service service) =>
-        from source in SourcesOf(service, DataKind.BindMount)
+        from source in ServiceNeeds
+            .Of(service)
+            .Where(need => need.Kind is not (DataKind.Image or DataKind.Files))
+            .Select(need => need.Source)
+            .Distinct()
+        let isOwned = MountClass
+            .AllOf(service.Spec)
+            .Any(mount => mount is { Place: MountPlace.Path, IsOwned: true } && mount.Source == source)
         from node in backup.Nodes
-        from bind in node.BindData.Union(node.SharedBinds).Select(BindHome.Parse)
+        from bind in node.BindData.Union(node.SharedBinds).Union(isOwned ? node.ServerData : []).Select(BindHome.Parse)
         where bind.Service == service.Spec.Annotations.Name && bind.Source == source
         select Awaited(service, source, ServiceNeeds.Expand(service, source, bind.Slot, node), node) with
         {

@@ -51,8 +51,8 @@ internal sealed class TaskFactory(Random random)
         spec.Networks.IsDefaultOrEmpty || !spec.Task.Networks.IsDefaultOrEmpty ? spec.Task : spec.Task with { Networks = spec.Networks };
 
     /// <summary>
-    /// Slots with data of their own are numbered. The first slot in a stack is not, so that a single replica keeps its name when it gets
-    /// company. Outside a stack, its peers would resolve that name to the whole service.
+    /// Slots with data of their own are numbered. The first is not, so that a single replica keeps its name when it gets company. But if
+    /// that is the name of the service, as outside a stack, its peers would resolve it to all slots.
     /// </summary>
     private static string HostnameOf(Service service, ulong slot)
     {
@@ -62,9 +62,13 @@ internal sealed class TaskFactory(Random random)
         }
 
         var name = service.DataName.Length > 0 ? service.DataName : service.Spec.Annotations.Name;
-        var isFirstInStack = slot == 1 && service.Spec.Annotations.Labels.ContainsKey(StackName.Label);
-        var isNumbered =
-            !isFirstInStack && MountClass.AllOf(service.Spec).Any(mount => mount.Copies == MountCopies.PerSlot && mount.HoldsData);
+        var copies = MountClass
+            .AllOf(service.Spec)
+            .Where(mount => mount is { IsOwned: true, HoldsData: true, Source.Length: > 0 })
+            .Select(mount => mount.Copies)
+            .ToList();
+        var isPerSlot = copies.Contains(MountCopies.PerSlot) && !copies.Contains(MountCopies.One);
+        var isNumbered = isPerSlot && (slot > 1 || StackName.HostnameOf(name) == name);
         return StackName.HostnameOf(name, isNumbered ? $"-{slot}" : "");
     }
 }

@@ -19,6 +19,11 @@ internal sealed record BindHome(Node Node, string Source)
 
     internal bool IsOnServer { get; private init; }
 
+    /// <summary>The entry of the node. Its source may be a directory above or below <see cref="Source"/>.</summary>
+    private string Key { get; init; } = "";
+
+    private bool IsInsideServer => IsOnServer && MountPaths.Contains(Parse(Key).Source, Source);
+
     /// <summary>Returns <c>null</c> if the task is free. Constraints that exclude the node are the operator's wish to leave it.</summary>
     internal static BindHome? Of(StoreView view, SwarmTask task)
     {
@@ -46,7 +51,12 @@ internal sealed record BindHome(Node Node, string Source)
         return from source in new[] { asked.Source, mount.Source }.Distinct()
             let key = RecordedKeyOf(view, service, task, source)
             from node in view.Nodes.In(ByEntry)[key]
-            select new BindHome(node, source) { IsUsed = true, IsOnServer = !node.BindData.Contains(key) };
+            select new BindHome(node, source)
+            {
+                IsUsed = true,
+                IsOnServer = !node.BindData.Contains(key),
+                Key = key,
+            };
     }
 
     /// <summary>Returns the task's <see cref="SwarmTask.ExpectedStorage"/>.</summary>
@@ -59,7 +69,7 @@ internal sealed record BindHome(Node Node, string Source)
 
         return StorageList.Format(
             from mount in task.Spec.Container.Mounts
-            select HomesOf(view, service, task, mount).FirstOrDefault(home => home.IsOnServer && home.IsAllowedFor(task)) switch
+            select HomesOf(view, service, task, mount).FirstOrDefault(home => home.IsInsideServer && home.IsAllowedFor(task)) switch
             {
                 null => Storage.None,
                 { Source: ['/', ..] } => Storage.ServerPath,
@@ -71,7 +81,7 @@ internal sealed record BindHome(Node Node, string Source)
     /// <summary>Returns the data of a task that no record of a volume covers, as its node has found it or is expected to.</summary>
     internal static IEnumerable<MountClass> DataOf(StoreView view, SwarmTask task)
     {
-        var storage = task.Status.Container?.Storage is [_, ..] reported ? reported : task.ExpectedStorage;
+        var storage = StorageList.KnownOf(task);
         if (storage.Length == 0 || view.Services.Find(task.Run?.ServiceId ?? task.ServiceId) is not { } service)
         {
             return [];
@@ -140,7 +150,8 @@ internal sealed record BindHome(Node Node, string Source)
     private static string RecordedKeyOf(StoreView view, Service service, SwarmTask task, string source)
     {
         var (own, entries) = (KeyOf(task, source), view.Nodes.In(ByEntry));
-        if (entries.Count == 0 || entries.CountOf(own) > 0 || source.Length == 0)
+        var mayHaveRelatives = source.StartsWith('/') || (source.Length > 0 && service.DataName.Length > 0);
+        if (!mayHaveRelatives || entries.CountOf(own) > 0)
         {
             return own;
         }
@@ -160,7 +171,8 @@ internal sealed record BindHome(Node Node, string Source)
 
         var predecessors =
             from removed in Control.RemovedServices.In(view)
-            where removed.NameOfData == service.DataName || StackName.Of(removed.Annotations.Labels) == StackName.Of(task.ServiceLabels)
+            let stack = StackName.Of(removed.Annotations.Labels)
+            where removed.NameOfData == service.DataName || (stack.Length > 0 && stack == StackName.Of(task.ServiceLabels))
             select removed.Annotations.Name;
         return predecessors.Prepend(task.ServiceName).SelectMany(name => same[name]).FirstOrDefault(own);
     }
@@ -171,20 +183,16 @@ internal sealed record BindHome(Node Node, string Source)
     private bool Binds(StoreView view, SwarmTask task)
     {
         var takesTasks = Node is { Status.State: NodeState.Ready, Spec.Availability: NodeAvailability.Active };
-        return takesTasks || (view.Cluster?.WaitsForVolumes == true && !HandsOver(view, task));
+        return takesTasks || (view.Cluster?.WaitsForVolumes == true && (!IsOnServer || MayMeetWriter(task)));
     }
 
     /// <summary>
-    /// A drained node that responds stops its task before the successor starts, so the file server has one writer. A task that is meant
-    /// to start at once, as after scaling up from zero, must see that first.
+    /// A drained node that responds stops its task before the successor starts. That does not help a task that is meant to start at once,
+    /// as after scaling up from zero.
     /// </summary>
-    private bool HandsOver(StoreView view, SwarmTask task)
+    private bool MayMeetWriter(SwarmTask task)
     {
         var isDrained = Node is { Status.State: NodeState.Ready or NodeState.Suspect, Spec.Availability: NodeAvailability.Drain };
-        return IsOnServer && isDrained && !(task.DesiredState == TaskState.Running && view.TasksOnNode(Node.Id).Any(IsEndingWriter));
-
-        bool IsEndingWriter(SwarmTask other) =>
-            other is { DesiredState: > TaskState.Running, Status.State: <= TaskState.Running }
-            && other.Spec.Container.Mounts.Any(mount => mount.Source == Source || MountClass.SourceOf(mount) == Source);
+        return Node.ServerWrites.Contains(Key) && !(isDrained && task.DesiredState != TaskState.Running);
     }
 }
