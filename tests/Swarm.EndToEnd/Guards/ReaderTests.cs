@@ -22,7 +22,7 @@ public sealed class ReaderTests : IAsyncLifetime
             command: ['echo MARK-log; echo MARK-file > /tmp/MARK-name; exec httpd -f -r MARK-argument']
             environment: [MARK_NAME=MARK-variable]
             working_dir: /MARK-directory
-            healthcheck: {test: echo MARK-health, interval: 200ms}
+            healthcheck: {test: echo MARK-health, interval: 1h, start_period: 1h, start_interval: 200ms}
             logging: {driver: json-file, options: {tag: MARK-tag}}
             extra_hosts: ['MARK-host:192.0.2.1']
             dns_search: [MARK-search]
