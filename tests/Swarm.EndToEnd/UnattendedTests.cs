@@ -122,6 +122,9 @@ public sealed class UnattendedTests : IAsyncLifetime
         await OkAsync("restore", $"{Folder}/state");
         await OkAsync("cron", "run", "s_job");
         Assert.Equal("s3cret\ns3cret", await OkAsync("run", "--rm", "--network=none", "-v", "s_data:/data", "box", "cat", "/data/log"));
+
+        // The volume belongs to its service again, which begins a new series.
+        await OkAsync("backup", location, "--volume", "s_data");
         Assert.Contains(
             "Deleted volume-s_data_",
             await OkAsync("backup", location, "--volume", "s_data", "--keep", "1"),
