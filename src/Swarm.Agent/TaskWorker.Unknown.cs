@@ -1,4 +1,5 @@
 using Swarm.Model;
+using Swarm.Model.Templates;
 using Swarm.Rpc.Dispatch;
 
 namespace Swarm.Agent;

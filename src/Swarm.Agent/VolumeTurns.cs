@@ -59,7 +59,7 @@ internal sealed class VolumeTurns
     private static bool HoldsDataOf(TaskWorker other, SwarmTask task) =>
         other is { IsUnknown: true, Task.Status.State: <= TaskState.Running } && WrittenBy(other.Task).Intersect(WrittenBy(task)).Any();
 
-    /// <summary>An ending task passes on its anonymous volumes, and its paths to its successor or to a service that takes its place.</summary>
+    /// <summary>An ending task passes on its anonymous volumes, and its paths to a task or a service that takes its place.</summary>
     private static bool HandsOver(TaskWorker other, SwarmTask task)
     {
         if (!other.IsEnding)

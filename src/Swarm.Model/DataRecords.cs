@@ -98,5 +98,6 @@ public sealed record AwaitedData : VersionedRecord
     internal bool IsMountedBy(Service? service) =>
         service?.Spec.Annotations.Name == Service && service.Spec.Task.Container.Mounts.Any(HasSource);
 
-    private bool HasSource(Mount mount) => mount.Source == Source || MountClass.SourceOf(mount) == Source;
+    private bool HasSource(Mount mount) =>
+        mount.Source == Source || (mount.VolumeDriver is { } driver && new VolumeDevice(driver.Options).BoundPath == Source);
 }

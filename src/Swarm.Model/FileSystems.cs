@@ -1,6 +1,6 @@
 namespace Swarm.Model;
 
-/// <summary>Says where the types of file systems keep their files. An unknown type counts as a local disk, which is the safe guess.</summary>
+/// <summary>Says where the types of file systems keep their files. It is safe to take an unknown type for a local disk.</summary>
 internal static class FileSystems
 {
     /// <summary>Those that the kernel makes up, or keeps in memory.</summary>

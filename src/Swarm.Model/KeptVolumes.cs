@@ -38,5 +38,6 @@ public sealed record KeptVolumes : VersionedRecord
         Parse(task.InheritedVolumes).Intersect(UsedBy(earlier)).Any(volume => !IsDisposable(task.Spec, volume.Target));
 
     /// <summary>The labels of the service do not count here, because a task keeps those with which it was created.</summary>
-    private static bool IsDisposable(TaskSpec spec, string target) => VolumeLabel.IsDisposable(MountClass.At(spec, target).VolumeLabels);
+    private static bool IsDisposable(TaskSpec spec, string target) =>
+        spec.Container.Mounts.Any(mount => mount.Target.TrimEnd('/') == target && VolumeLabel.IsDisposable(mount.VolumeLabels));
 }

@@ -172,7 +172,7 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     [Key(33)]
     public bool MakesRoom { get; init; }
 
-    /// <summary>Whether its service had <see cref="MountClass.IsSingle">a single replica</see> when the task was created.</summary>
+    /// <summary>Whether its service had a single replica when the task was created.</summary>
     [Key(34)]
     public bool IsSingle { get; init; }
 

@@ -1,6 +1,7 @@
 using Swarm.Api.Wire;
 using Swarm.Compose.Conversion;
 using Swarm.Compose.Deployment;
+using Swarm.Compose.Mounts;
 
 namespace Swarm.Compose.Tests;
 
@@ -229,6 +230,24 @@ public sealed partial class MountPlanTests
 
     private void Refuses(string volumes, string remedy, int replicas = 1) =>
         Assert.Contains(remedy, Files.ErrorOf(() => Plan(volumes, replicas)), StringComparison.Ordinal);
+
+    private void Deploy(string volumes, int replicas = 1)
+    {
+        // Earlier versions gave copies of an undeclared source to several replicas.
+        var hasOlderCopies = replicas > 1 && volumes == "./conf:/t";
+        Plan(hasOlderCopies ? $"{volumes}:files" : volumes, replicas);
+        _deployed.Clear();
+        _deployed.AddRange(_plan.Stack.Services.Select(service => service.WithRecords(service.Spec)));
+        if (hasOlderCopies)
+        {
+            _deployed[0] = _deployed[0] with
+            {
+                Labels = new Dictionary<string, string?>(_deployed[0].Labels!) { ["swarm.stack.kinds"] = "./conf:/t:undeclared:" },
+            };
+        }
+
+        _archives.AddRange(_plan.Stack.Secrets.Select(file => new SentArchive(file.Key, file.Key, file.Key, ContentMark.Of(file.Content))));
+    }
 
     private void Advises(string volumes, string remedy, int replicas = 1)
     {

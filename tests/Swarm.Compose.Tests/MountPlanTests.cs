@@ -347,24 +347,6 @@ public sealed partial class MountPlanTests : IDisposable
 
     private void Deployed(string source) => _deployed.Add(_files.Service($"volumes: ['{source}:/t']").Spec with { Name = "shop_a" });
 
-    private void Deploy(string volumes, int replicas = 1)
-    {
-        // Earlier versions gave copies of an undeclared source to several replicas.
-        var hasOlderCopies = replicas > 1 && volumes == "./conf:/t";
-        Plan(hasOlderCopies ? $"{volumes}:files" : volumes, replicas);
-        _deployed.Clear();
-        _deployed.AddRange(_plan.Stack.Services.Select(service => service.WithRecords(service.Spec)));
-        if (hasOlderCopies)
-        {
-            _deployed[0] = _deployed[0] with
-            {
-                Labels = new Dictionary<string, string?>(_deployed[0].Labels!) { ["swarm.stack.kinds"] = "./conf:/t:undeclared:" },
-            };
-        }
-
-        _archives.AddRange(_plan.Stack.Secrets.Select(file => new SentArchive(file.Key, file.Key, file.Key, ContentMark.Of(file.Content))));
-    }
-
     private string Plan(string volumes, int replicas = 1, string others = "")
     {
         _files.Variables["ROOT"] = _files.Root;

@@ -96,47 +96,6 @@ public sealed partial class VolumeTests
         Assert.Equal([(home.Id, "current"), (other.Id, "aside")], VolumeStatus.Of(View).Select(one => (one.Node, one.State)));
     }
 
-    [Theory]
-    [InlineData("label", true)]
-    [InlineData("replicas", true)]
-    [InlineData("device in the spec", false)]
-    [InlineData("device on the nodes", false)]
-    [InlineData("name of the node", false)]
-    public void Only_tasks_without_data_of_their_own_fail_over(string kind, bool failsOver)
-    {
-        _world.Checks.Volumes.AreEnforced = false;
-        var mount = Db.Task.Container.Mounts[0];
-        mount = kind switch
-        {
-            "label" => mount with { VolumeLabels = mount.VolumeLabels.Add("swarm.volume", "disposable") },
-            "device in the spec" => mount with { VolumeDriver = new() { Options = mount.VolumeLabels.Add("type", "nfs") } },
-            "name of the node" => mount with { Source = "data-{{.Node.Hostname}}" },
-            _ => mount,
-        };
-        _world.Machines.ForEach(machine => machine.Volumes.Mount("data").IsDevice = kind == "device on the nodes");
-
-        var home = Run(
-            Db with
-            {
-                Replicas = kind == "replicas" ? 2UL : 1,
-                Task = Db.Task with { Container = Db.Task.Container with { Mounts = [mount] } },
-            }
-        );
-
-        if (failsOver)
-        {
-            Assert.NotSame(home, FailOver("db", home));
-            Assert.Empty(Conditions());
-            return;
-        }
-
-        _world.Call(home.Link.Cut);
-        Until(() => Active("db").Exists(task => task.Status.Error.Contains($"node {home.Hostname}", StringComparison.Ordinal)));
-        _world.Call(home.Link.Heal);
-        Settle();
-        Assert.Same(home, NodeOf("db"));
-    }
-
     [Fact]
     public void A_drain_copies_while_the_tasks_run_and_keeps_those_that_share_a_volume_together()
     {

@@ -2,11 +2,12 @@ using Swarm.Api.Wire;
 using Swarm.Cli.Output;
 using Swarm.Compose.Mounts;
 using Swarm.Model;
+using MountClass = Swarm.Model.Templates.MountClass;
 using Service = Swarm.Api.Wire.Service;
 
 namespace Swarm.Cli.Services;
 
-/// <summary>`swarm service upgrade-check`. It asks only what the managers of release 1.4 answer too, so it can run before the upgrade.</summary>
+/// <summary>`swarm service upgrade-check`. It asks only what managers of release 1.4 answer too, so it works before an upgrade.</summary>
 internal static class UpgradeCheckCommand
 {
     private const string Waits = "waits for its node, and stops before its successor starts";

@@ -14,7 +14,7 @@ internal sealed record MountUse(StackService Service, StackMount Details, Mount 
 
     internal ServiceSpec Spec => Service.Spec;
 
-    internal Model.MountClass Class => Spec.ClassOf(Mount);
+    internal Model.Templates.MountClass Class => Spec.ClassOf(Mount);
 
     internal static IEnumerable<MountUse> Of(Stack stack) =>
         from service in stack.Services

@@ -32,7 +32,7 @@ internal sealed record PlacedMount(ServiceSpec Spec, string Source, string Targe
     internal IReadOnlyList<string> Reasons { get; init; } = [];
 
     /// <summary>A copy is classified like an anonymous volume, because it ends with its task too.</summary>
-    internal Model.MountClass Class => Spec.ClassOf(Mount ?? AnonymousAt(Target));
+    internal Model.Templates.MountClass Class => Spec.ClassOf(Mount ?? AnonymousAt(Target));
 
     internal bool IsDisposable => Class.IsDisposable;
 

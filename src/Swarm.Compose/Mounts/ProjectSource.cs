@@ -24,7 +24,7 @@ internal sealed record ProjectSource(ProjectPath Path, ClientFiles Here, IReadOn
 
     /// <summary>Whether several tasks write to it, and all services say that each node has its own or that it is shared.</summary>
     internal bool IsPerNode =>
-        HasSeveralWriters && Uses.All(use => use.Class is { Copies: Model.MountCopies.PerNode } or { IsShared: true });
+        HasSeveralWriters && Uses.All(use => use.Class is { Copies: Model.Templates.MountCopies.PerNode } or { IsShared: true });
 
     internal bool IsRelative => Uses.Any(use => use.Details.IsRelative);
 

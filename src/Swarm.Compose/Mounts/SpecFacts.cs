@@ -17,7 +17,7 @@ internal static class SpecFacts
     /// <summary>Returns whether it runs at most one task at a time.</summary>
     internal static bool IsSingle(this ServiceSpec spec) =>
         spec.Mode is { Replicated.Replicas: <= 1 } or { ReplicatedJob.MaxConcurrent: <= 1 }
-        && spec.Label(Model.MountClass.ScaleLabel) is null or "off";
+        && spec.Label(Model.Templates.MountClass.ScaleLabel) is null or "off";
 
     /// <summary>Returns the value of the label by which the service or a mount calls its data shared or disposable.</summary>
     internal static string? Consent(this ServiceSpec spec, Mount? mount = null) =>
@@ -26,8 +26,8 @@ internal static class SpecFacts
     internal static bool IsDisposable(this ServiceSpec spec) => spec.Consent() == Model.VolumeLabel.Disposable;
 
     /// <summary>Classifies a mount as the managers will. A service that scales by itself counts as one with several replicas.</summary>
-    internal static Model.MountClass ClassOf(this ServiceSpec spec, Mount mount) =>
-        Model.MountClass.Of(
+    internal static Model.Templates.MountClass ClassOf(this ServiceSpec spec, Mount mount) =>
+        Model.Templates.MountClass.Of(
             new Model.ServiceSpec
             {
                 Annotations = new() { Name = spec.Name ?? "", Labels = Sorted(spec.Labels) },

@@ -5,6 +5,7 @@ using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Records;
 using Swarm.Engine.Volumes;
 using Swarm.Model;
+using Swarm.Model.Templates;
 
 namespace Swarm.Daemon;
 

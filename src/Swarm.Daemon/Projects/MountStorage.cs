@@ -55,7 +55,7 @@ internal sealed class MountStorage(ContainerEngine engine, DockerPaths docker)
             }
             : request;
 
-    /// <summary>Returns a status with the storage of a container that has started. The mounts of the task's spec come first in it.</summary>
+    /// <summary>Returns a status with the storage of a container that has started. Its first mounts are those of the spec.</summary>
     internal ContainerStatus Describe(Container container)
     {
         var mounts = container.Record.HostConfig.Mounts ?? [];

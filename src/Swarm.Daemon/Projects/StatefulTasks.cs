@@ -2,6 +2,7 @@ using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Records;
 using Swarm.Model;
+using Swarm.Model.Templates;
 
 namespace Swarm.Daemon;
 

@@ -81,7 +81,7 @@ public sealed partial class ContainerEngine : IAsyncDisposable
         _events = new ContainerEvents(events, network);
         _imageMounts = new ImageMounts(images, rootfs);
         Volumes = new VolumeStore(options, time, events);
-        _volumeMounts = new VolumeMounts(Volumes) { BindSources = new(options.BindFolders, options.DockerPaths) };
+        _volumeMounts = new VolumeMounts(Volumes) { PathOf = new BindSources(options.BindFolders, options.DockerPaths).PathOf };
         VolumeUsers = new VolumeUsers(Volumes, _index, events);
         VolumeArchives = new VolumeArchives(Volumes, _volumeMounts, _copyUp, options.Ids);
         _etcFiles = new EtcFiles(options, _store, _index, network);

@@ -14,7 +14,7 @@ public sealed class VolumeMounts(VolumeStore volumes)
     private ImmutableDictionary<string, ImmutableHashSet<string>> _users = ImmutableDictionary<string, ImmutableHashSet<string>>.Empty;
 
     /// <summary>Finds the path that a volume binds, as for a bind mount.</summary>
-    internal Containers.BindSources BindSources { get; init; } = new([]);
+    internal Func<string, string> PathOf { get; init; } = path => path;
 
     /// <param name="user">Id for <see cref="Release"/>: a container, or a copy of its files. Acquiring twice is harmless.</param>
     /// <exception cref="EngineException">
@@ -89,7 +89,7 @@ public sealed class VolumeMounts(VolumeStore volumes)
         {
             MountNamespace.MountWith(
                 type,
-                new Model.VolumeDevice(volume.Options).BoundPath is { } path ? BindSources.PathOf(path) : device,
+                new Model.VolumeDevice(volume.Options).BoundPath is { } path ? PathOf(path) : device,
                 target,
                 FileServers.Resolve(type, device, options.Split(',', StringSplitOptions.RemoveEmptyEntries))
             );

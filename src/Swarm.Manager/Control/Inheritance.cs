@@ -5,10 +5,10 @@ using Swarm.Store;
 
 namespace Swarm.Manager.Control;
 
-/// <summary>Finds what a service takes over from a removed one: its anonymous volumes, and the name under which it has stored data.</summary>
+/// <summary>Finds what a service takes over from a removed one: its anonymous volumes, and the name of its data.</summary>
 internal static class Inheritance
 {
-    /// <summary>Returns the records of the anonymous volumes with which a new single replica continues, as they are to be written.</summary>
+    /// <summary>Returns the records of the anonymous volumes with which a new single replica continues, changed to name it.</summary>
     internal static IEnumerable<ServiceVolume> VolumesOf(StoreView view, Service created) =>
         from volume in new VolumeMap(view).UsedBy(created)
         where volume.Anonymous?.Repository == RepositoryOf(created.Spec)
@@ -25,7 +25,8 @@ internal static class Inheritance
     internal static IEnumerable<string> Notices(StoreView view, ServiceSpec spec) =>
         from volume in VolumesOf(view, new Service { Spec = spec })
         where volume.HasData() && volume.Writes != VolumeWrites.None
-        select $"{TerminalText.Printable(volume.Anonymous!.Target)} continues with the data of the removed service {spec.Annotations.Name}. "
+        let target = TerminalText.Printable(volume.Anonymous!.Target)
+        select $"{target} continues with the data of the removed service {spec.Annotations.Name}. "
             + $"To start without it, remove the service, and then the volume {volume.Name}";
 
     /// <summary>
@@ -61,7 +62,7 @@ internal static class Inheritance
             select (NameScope.Of(VolumeMap.Prototype(new() { Spec = spec }, 1), mount.Source).Name, mount.Mount.Target),
         ];
 
-    /// <summary>Unrelated services mount the same paths, such as /etc/localtime. So paths count only if they were all of the data.</summary>
+    /// <summary>Unrelated services mount the same paths, such as /etc/localtime. So paths count only if no data is left out.</summary>
     private static bool IsTakenOver(RemovedService removed, ServiceSpec spec, List<string> names)
     {
         var data = DataOf(

@@ -15,7 +15,7 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
     internal const string Routing = "swarm.ingress";
     internal const string LocalFirst = "local-first";
 
-    /// <summary>A container without another host name has this much of its id. A worker reports the name, so its length is bounded.</summary>
+    /// <summary>The default host name is this much of a container's id. A worker reports any other, so its length is bounded.</summary>
     private const int ShortId = 12,
         MaxHostname = 64;
 

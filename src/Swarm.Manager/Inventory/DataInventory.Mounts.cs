@@ -1,5 +1,6 @@
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
+using Swarm.Model.Templates;
 
 namespace Swarm.Manager.Inventory;
 

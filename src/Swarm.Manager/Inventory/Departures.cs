@@ -4,6 +4,7 @@ using Swarm.Manager.Membership;
 using Swarm.Manager.Volumes;
 using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
+using Swarm.Model.Templates;
 using Swarm.Rpc.Volumes;
 using Swarm.Store;
 
@@ -45,7 +46,7 @@ internal static class Departures
             };
     }
 
-    /// <summary>Returns the volumes that the replicas of removed services have left. They are still data, but a prune may delete them.</summary>
+    /// <summary>Returns the volumes that the replicas of removed services have left. They are data, but a prune may delete them.</summary>
     private static IEnumerable<UsedVolume> Abandoned(DataInventory data)
     {
         var reported = data

@@ -1,7 +1,6 @@
 using Swarm.Manager.Loops;
 using Swarm.Manager.Restart;
 using Swarm.Manager.Rollout;
-using Swarm.Manager.Scheduling.Filters;
 using Swarm.Manager.Slots;
 using Swarm.Manager.Volumes;
 using Swarm.Manager.Volumes.Moves;
@@ -146,7 +145,7 @@ internal static class Handover
     private static bool OwnsDataThatStays(ServicePass pass, SwarmTask holder) =>
         holder.Status.Container is null
             ? holder.Spec.Container.Mounts.Any(mount => MountClass.Of(pass.Service.Spec, mount) is { IsOwned: true, HoldsData: true })
-            : BindHome.DataOf(pass.View, holder).Any(data => data.IsOwned);
+            : FixedData.Of(pass.View, holder).Any(data => data.IsOwned);
 
     /// <summary>The last task that serves stays while the others are down. Its successor starts beside it if that is safe.</summary>
     private static void StopFirst(ServicePass pass, SlotState state, SwarmTask next)

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using Swarm.Manager.Inventory;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Manager.Volumes;
 using Swarm.Model;
+using Swarm.Model.Templates;
 using Swarm.Store;
 
 namespace Swarm.Manager.Scheduling;
@@ -42,7 +42,7 @@ internal sealed class BindHomeLoop : ControlLoop
 
         // The newest task says whose the data is. A task on a silent node may have been replaced long ago.
         var newest = all.DistinctBy(claim => claim.Key).ToList();
-        var homes = newest.FindAll(claim => claim.Data.IsOwned && DataItem.IsInReach(view, claim.Task.NodeId));
+        var homes = newest.FindAll(claim => claim.Data.IsOwned && Responds(view.Nodes.Find(claim.Task.NodeId)));
         var released = newest.Where(claim => claim.Data.IsDisposable).Select(claim => claim.Key).ToList();
         var common = all.Where(claim => claim.Data is { HoldsData: true, IsOwned: false } && VolumeMap.IsActive(claim.Task));
         var byNode = homes.Concat(common).ToLookup(claim => claim.Task.NodeId);
@@ -79,11 +79,13 @@ internal sealed class BindHomeLoop : ControlLoop
         }
     }
 
+    private static bool Responds(Node? node) => node?.Status.State is NodeState.Ready or NodeState.Suspect;
+
     private static ImmutableArray<string>[] ListsOf(Node node) => [node.BindData, node.SharedBinds, node.ServerData, node.ServerWrites];
 
     /// <summary>The managers give up the tasks of a silent node, so only a node that responds can show that none is left.</summary>
     private static bool MayBeWritten(StoreView view, Node node, string entry) =>
-        !DataItem.IsInReach(view, node.Id)
+        !Responds(node)
         || view.TasksOnNode(node.Id)
             .Where(task => task.Status.State <= TaskState.Running)
             .Any(task =>
@@ -100,7 +102,7 @@ internal sealed class BindHomeLoop : ControlLoop
         change.Object switch
         {
             SwarmTask task when view.Nodes.Find(task.NodeId)?.ServerWrites.IsEmpty == false => true,
-            SwarmTask task => Writers.Includes(task) && BindHome.DataOf(view, task).Any(),
+            SwarmTask task => Writers.Includes(task) && FixedData.Of(view, task).Any(),
             Service service => !service.Spec.Task.Container.Mounts.IsEmpty,
             Node node => node.Status.State != (change.Old as Node)?.Status.State,
             var other => other is ServiceVolume { IsUnbound: true },
@@ -109,7 +111,7 @@ internal sealed class BindHomeLoop : ControlLoop
     /// <summary>Returns the newest first. A command of `service run` goes to the data of its service, and takes none along.</summary>
     private static IEnumerable<Claim> ClaimsOf(StoreView view) =>
         from task in view.Tasks.In(Writers)
-        from data in BindHome.DataOf(view, task)
+        from data in FixedData.Of(view, task)
         where task.Run is null || VolumeMap.IsActive(task)
         orderby VolumeMap.IsActive(task) descending, task.Run is null descending, task.Meta.CreatedAt descending
         select new Claim(BindHome.KeyOf(task, data.Source), task, data);

@@ -10,7 +10,7 @@ public sealed partial class MountSpellingTests
 
     private static readonly string[] Ways = ["create", "docker", "api", "stack", "dockerstack"];
 
-    /// <summary>NAME stands for the service. A volume that is created beforehand has its device in <see cref="Spelling.Earlier"/>.</summary>
+    /// <summary>NAME stands for the service. A volume that exists beforehand has its device in <see cref="Spelling.Earlier"/>.</summary>
     private static readonly Spelling[] Spellings =
     [
         new("named", "volume", "NAME"),

@@ -115,21 +115,10 @@ public sealed partial class MountSpellingTests : ProjectLab
                     }
                 }
 
-                seen = string.Join(
-                    '\n',
-                    Cells
-                        .Except(settled.Keys)
-                        .Select(cell =>
-                            $"{cell.Service}: "
-                            + string.Join(
-                                "; ",
-                                tasks[ids.GetValueOrDefault(cell.Service)]
-                                    .Select(task =>
-                                        $"{nodes.GetValueOrDefault(task.NodeID ?? "")} {task.Status?.State} {task.Status?.Message} {task.Status?.Err}"
-                                    )
-                            )
-                        )
-                );
+                var unsettled = Cells
+                    .Except(settled.Keys)
+                    .SelectMany(cell => tasks[ids.GetValueOrDefault(cell.Service)].DefaultIfEmpty(), Describe);
+                seen = string.Join('\n', unsettled);
                 return settled.Count == Cells.Length ? settled : null;
             },
             () => $"{seen}\n{string.Join('\n', _faults)}",
@@ -150,6 +139,9 @@ public sealed partial class MountSpellingTests : ProjectLab
         bool Waits(TaskInspect task) =>
             task.Status is { State: "pending", Err: { } reason }
             && Regex.IsMatch(reason, without is null ? @"swarm volume recover \w+_external@" : $"node {without}");
+
+        string Describe(Cell cell, TaskInspect? task) =>
+            $"{cell.Service}: {nodes.GetValueOrDefault(task?.NodeID ?? "")} {task?.Status?.State} {task?.Status?.Err}";
 
         bool Runs(Cell cell, TaskInspect task) =>
             task.Status?.State == "running" && nodes[task.NodeID!] != without && task.ID != replaced.GetValueOrDefault(cell)?.ID;

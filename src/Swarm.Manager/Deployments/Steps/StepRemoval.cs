@@ -1,6 +1,7 @@
 using Swarm.Manager.Control;
 using Swarm.Manager.Requests;
 using Swarm.Model;
+using Swarm.Model.Templates;
 
 namespace Swarm.Manager.Deployments.Steps;
 

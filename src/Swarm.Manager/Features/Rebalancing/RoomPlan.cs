@@ -1,7 +1,9 @@
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling;
 using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Volumes;
 using Swarm.Model;
+using Swarm.Model.Templates;
 using Swarm.Store;
 
 namespace Swarm.Manager.Rebalancing;
@@ -118,7 +120,7 @@ internal sealed class RoomPlan
         && RebalancePlan.IsMovable(_view, task, withVolumes: false)
         && _view.Services.Find(task.ServiceId) is { Spec.Mode: ServiceMode.Replicated, PendingDelete: false } service
         && !task.Spec.Container.Mounts.Any(mount => MountClass.Of(service.Spec, mount) is { HoldsData: true, Place: MountPlace.Volume })
-        && !BindHome.DataOf(_view, task).Any(data => data is { HoldsData: true, Place: not MountPlace.Server })
+        && !FixedData.Of(_view, task).Any(data => data is { HoldsData: true, Place: not MountPlace.Server })
         && RebalancePlan.IsAtRest(service);
 
     private bool KeepsServing(SwarmTask task) => ServiceOf(task).Spec is { Replicas: > 1 } or { Update.Order: UpdateOrder.StartFirst };

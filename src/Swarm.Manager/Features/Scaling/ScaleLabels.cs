@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Swarm.Manager.Timing;
 using Swarm.Model;
+using Swarm.Model.Templates;
 
 namespace Swarm.Manager.Scaling;
 

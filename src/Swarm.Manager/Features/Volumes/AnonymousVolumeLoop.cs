@@ -51,7 +51,7 @@ internal sealed class AnonymousVolumeLoop : ControlLoop
     {
         var user = new VolumeUser { ServiceName = service.Spec.Annotations.Name, Slot = seen.Mount.Slot };
         var former = map.KeptBy(service).FirstOrDefault(volume => volume.Anonymous!.Target == seen.Mount.Target);
-        var mount = seen.Mount with { Repository = Control.Inheritance.RepositoryOf(service.Spec) };
+        var mount = seen.Mount with { Repository = RemovedService.RepositoryOf(service.Spec.Task.Container.Image) };
         var hasUser = former?.Users.Any(other => other.ServiceName == user.ServiceName) == true;
         if (former?.Name == seen.Name && !(hasUser && former.Anonymous!.Repository == mount.Repository))
         {

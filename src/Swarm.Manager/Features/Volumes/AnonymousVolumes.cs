@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Swarm.Model;
+using Swarm.Model.Templates;
 
 namespace Swarm.Manager.Volumes;
 

@@ -2,6 +2,7 @@ using Swarm.Manager.Inventory;
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Manager.Volumes;
 using Swarm.Model;
+using Swarm.Model.Templates;
 using Swarm.Store;
 
 namespace Swarm.Manager.Backup;

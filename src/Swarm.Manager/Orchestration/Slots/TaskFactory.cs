@@ -1,5 +1,6 @@
 using Swarm.Manager.Allocation;
 using Swarm.Model;
+using Swarm.Model.Templates;
 using TaskStatus = Swarm.Model.TaskStatus;
 
 namespace Swarm.Manager.Slots;

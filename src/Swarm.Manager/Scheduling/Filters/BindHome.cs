@@ -1,5 +1,4 @@
 using System.Globalization;
-using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Store;
@@ -78,21 +77,6 @@ internal sealed record BindHome(Node Node, string Source)
         );
     }
 
-    /// <summary>Returns the data of a task that no record of a volume covers, as its node has found it or is expected to.</summary>
-    internal static IEnumerable<MountClass> DataOf(StoreView view, SwarmTask task)
-    {
-        var storage = StorageList.KnownOf(task);
-        if (storage.Length == 0 || view.Services.Find(task.Run?.ServiceId ?? task.ServiceId) is not { } service)
-        {
-            return [];
-        }
-
-        return from pair in StorageList.Parse(task.Spec, storage)
-            let found = MountClass.Of(service.Spec, pair.Mount).With(pair.Storage)
-            where found.Place != MountPlace.Volume || (found.IsOwned && !MayMove(view, task, found))
-            select found.Place == MountPlace.Volume ? found.With(Storage.Volume) : found;
-    }
-
     /// <summary>Returns the paths that a task has to itself within its service, as far as its spec shows.</summary>
     internal static IEnumerable<Mount> MountsOf(ServiceSpec service, SwarmTask task) =>
         PathsOf(service, task).Where(path => path.IsOwned).Select(path => path.Mount);
@@ -128,13 +112,6 @@ internal sealed record BindHome(Node Node, string Source)
             .Spec.Container.Mounts.Select(mount => MountClass.Of(service, mount))
             .Where(mount => mount is { Place: MountPlace.Path, HoldsData: true });
 
-    /// <summary>A volume stays if its name depends on the node, or if another node has a device under that name.</summary>
-    private static bool MayMove(StoreView view, SwarmTask task, MountClass volume)
-    {
-        var scope = NameScope.Of(task, volume.Source);
-        return !scope.IsPerNode && new VolumeMap(view).Find(task, scope.Name) is not { IsUnbound: true };
-    }
-
     /// <summary>Returns the only nodes on which a deployment has found the files of a single replica's paths.</summary>
     private static IEnumerable<BindHome> FoundBy(StoreView view, ServiceSpec service, SwarmTask task) =>
         from record in MountRecord.Parse(service.Annotations.Labels.GetValueOrDefault(ProjectLabels.Kinds))
@@ -146,7 +123,7 @@ internal sealed record BindHome(Node Node, string Source)
             .OrderBy(node => node.Status.State != NodeState.Ready)
         select new BindHome(node, record.Home);
 
-    /// <summary>A source without an entry takes one for the same files: of its service under another spelling, or of a predecessor.</summary>
+    /// <summary>A source without an entry takes one for the same files: its own under another spelling, or a predecessor's.</summary>
     private static string RecordedKeyOf(StoreView view, Service service, SwarmTask task, string source)
     {
         var (own, entries) = (KeyOf(task, source), view.Nodes.In(ByEntry));
@@ -170,7 +147,8 @@ internal sealed record BindHome(Node Node, string Source)
         }
 
         var predecessors =
-            from removed in Control.RemovedServices.In(view)
+            from removed in Enumerable.Reverse(view.Cluster?.RemovedServices ?? [])
+            where view.Services.FindByName(removed.Annotations.Name) is null
             let stack = StackName.Of(removed.Annotations.Labels)
             where removed.NameOfData == service.DataName || (stack.Length > 0 && stack == StackName.Of(task.ServiceLabels))
             select removed.Annotations.Name;
