@@ -82,6 +82,12 @@ public sealed partial class MountSpellingTests : ProjectLab
         await OkAsync(["backup", "--all", .. set]);
         await ReplaceLabAsync();
         Array.ForEach(Directory.GetDirectories($"{Folder}/server"), path => Directory.Delete(path, recursive: true));
+        var caches = Cells.Where(cell => cell.Spelling.Key == "cache").Select(cell => cell.Source).ToList();
+        foreach (var node in new[] { "m1", "w1" })
+        {
+            await OkAsync(["-H", Lab.Paths(node).DockerHost, "run", "--rm", "-v", "/srv:/srv", "busybox", "mkdir", .. caches]);
+        }
+
         await OkAsync(["restore", "--all", .. set]);
     }
 

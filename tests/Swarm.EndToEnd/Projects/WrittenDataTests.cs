@@ -41,13 +41,13 @@ public sealed class WrittenDataTests : ProjectLab
         Assert.Contains("shop_db", (await RunAsync("node", "rm", "w1")).Error, StringComparison.Ordinal);
 
         await Lab.RestartAsync(["w1"], default);
-        await ExpectAsync("w1 aside", "volume", "ls", "--cluster", "--format", "{{.Node}} {{.State}}");
+        await ExpectAsync("w1 diverged", "volume", "ls", "--cluster", "--format", "{{.Node}} {{.State}}");
         await PruneAsync();
         var advice = Regex.Match(await ExpectAsync("has failed over", "doctor"), $"`swarm (volume {choice} [^`]+)`");
         await OkAsync(advice.Groups[1].Value.Split(' '));
         await ExpectNoAsync("has failed over", "doctor");
         await ConvergeAsync();
-        Assert.Equal(rows, await InTaskAsync("cat /image/table 2>/dev/null || true"));
+        Assert.Equal(rows, await InTaskAsync("cat /image/table 2>/dev/null || true", "shop_db.1"));
     }
 
     [Fact]
@@ -221,6 +221,9 @@ public sealed class WrittenDataTests : ProjectLab
         Write("init/seed", "1");
         Compose(service);
         await ConvergeOnWorkerAsync();
+
+        // Before the node's first report, a volume looks like one that was written to.
+        await ExpectAsync(Unwritten, "volume", "ls", "--cluster", "-f", "name=shop_db_");
         await InTaskAsync("echo row >/image/table");
         await UntilAsync(
             "shows the write",
