@@ -139,7 +139,7 @@ public sealed class DockerCliTests
             "--update-delay",
             "3s",
             "--mount",
-            "type=volume,source=data,target=/data",
+            "type=volume,source=data,target=/data,readonly",
             "--stop-grace-period",
             "7s",
             "busybox:1",

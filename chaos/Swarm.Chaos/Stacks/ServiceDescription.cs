@@ -60,7 +60,7 @@ internal static class ServiceDescription
 
     /// <summary>
     /// Whether a mount keeps data on a single node. Folders of the machine often contain only sources or settings, so they
-    /// count only where data is usually kept. Anonymous volumes do not survive a failover.
+    /// count only where data is usually kept. The anonymous volumes of replicas end with their tasks.
     /// </summary>
     private static bool IsLocalData(Mount mount) =>
         mount is { ReadOnly: not true, Source.Length: > 0, Target: { } target }

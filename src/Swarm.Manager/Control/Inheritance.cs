@@ -8,6 +8,10 @@ namespace Swarm.Manager.Control;
 /// <summary>Finds what a service takes over from a removed one: its anonymous volumes, and the name of its data.</summary>
 internal static class Inheritance
 {
+    private static readonly TableIndex<Service> ByDataName = new(service =>
+        service is { PendingDelete: false, DataName.Length: > 0 } ? [service.DataName] : []
+    );
+
     /// <summary>Returns the records of the anonymous volumes with which a new single replica continues, changed to name it.</summary>
     internal static IEnumerable<ServiceVolume> VolumesOf(StoreView view, Service created) =>
         from volume in new VolumeMap(view).UsedBy(created)
@@ -43,10 +47,11 @@ internal static class Inheritance
         }
 
         var names = own.Select(data => data.Name).Except(before?.Select(old => old.Name) ?? []).ToList();
+        var heirs = view.Services.In(ByDataName);
         var predecessors =
             from removed in RemovedServices.In(view)
             where IsTakenOver(removed, spec, names) && IsSameProgram(removed, spec)
-            where !view.Services.Any(other => !other.PendingDelete && other.Id != current?.Id && other.DataName == removed.NameOfData)
+            where heirs[removed.NameOfData].All(other => other.Id == current?.Id)
             orderby removed.Annotations.Name == spec.Annotations.Name descending, HasSameLocalName(removed, spec) descending
             select removed.NameOfData;
         return predecessors.FirstOrDefault(current?.DataName ?? "");

@@ -7,7 +7,9 @@ public sealed class FlagEffectTests
     private static readonly string[] Elsewhere =
     [
         .. "builder build,buildx build,image build,container cp,container stats,context,login,manifest,system import".Split(','),
-        .. "swarm ca,swarm unlock,service logs,service run,stack config,stack rm,volume move,volume recover".Split(','),
+        .. "swarm ca,swarm unlock,service logs,service run,service upgrade-check,stack config,stack rm,volume move,volume recover".Split(
+            ','
+        ),
     ];
 
     /// <summary>Flags that act only on a terminal, on signals, or while tasks run.</summary>

@@ -27,6 +27,7 @@ public sealed partial class MountSpellingTests : ProjectLab
         _files = first.ToDictionary(pair => pair.Key.Service, pair => pair.Value.ID);
         await OkAsync("node", "update", "--availability", "active", "m1");
         await ExpectNoAsync("no task has written", "volume", "ls", "--cluster");
+        await CheckUpgradeAsync();
 
         await UpdateAsync();
         await SettleAsync("update", first);
@@ -54,6 +55,21 @@ public sealed partial class MountSpellingTests : ProjectLab
         await SettleAsync("restore", []);
 
         Assert.True(_faults.Count == 0, string.Join('\n', _faults));
+    }
+
+    /// <summary>The check names exactly the services that release 1.4 would have let fail over.</summary>
+    private Task<string> CheckUpgradeAsync()
+    {
+        string[] changed = ["node", "anonymous", "image", "log", "bound", "external", "server", "export"];
+        var expected = Cells.Where(cell => changed.Contains(cell.Spelling.Key)).Select(cell => cell.Service).ToHashSet();
+        return UntilAsync(
+            "lists the services that wait now",
+            list => expected.SetEquals(Regex.Matches(list, @"(?m)^(\S+) .*waits for its node").Select(match => match.Groups[1].Value)),
+            "service",
+            "upgrade-check",
+            "--format",
+            "{{.Service}} {{.Change}}"
+        );
     }
 
     private async Task UpdateAsync()

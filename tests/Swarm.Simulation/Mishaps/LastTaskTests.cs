@@ -48,7 +48,9 @@ public sealed class LastTaskTests : MishapTest
             Source = "/srv",
             Target = "/srv",
         };
-        Fail(Web with { Task = Web.Task with { Container = Web.Task.Container with { Mounts = [shared] } } }, Images.Broken);
+        var declared = Web.Annotations with { Labels = Web.Annotations.Labels.Add(VolumeLabel.Name, "shared") };
+        var task = Web.Task with { Container = Web.Task.Container with { Mounts = [shared] } };
+        Fail(Web with { Annotations = declared, Task = task }, Images.Broken);
         var home = HomeOfOriginal;
         User.Set(home, NodeAvailability.Drain);
         Run(280);

@@ -70,7 +70,8 @@ public sealed class MakingRoomTests : RoomTest
                 },
             ],
         };
-        Create(web with { Task = web.Task with { Container = container } }, Tied);
+        var declared = web.Annotations with { Labels = web.Annotations.Labels.Add(VolumeLabel.Name, "shared") };
+        Create(web with { Annotations = declared, Task = web.Task with { Container = container } }, Tied);
         Assert.Contains("have data there", Assert.Throws<ControlException>(() => User.Rebalance("db")).Message);
     }
 
