@@ -43,7 +43,12 @@ public sealed class DataChaosTests : IDisposable
                 stop_signal: SIGKILL
                 volumes: ["data:/data"]
                 deploy: { restart_policy: { delay: 100ms }, placement: { constraints: [node.labels.db == true] } }
-              shared: { image: busybox, command: httpd -f, stop_signal: SIGKILL, volumes: ["shared:/data"], deploy: { replicas: 2 } }
+              shared:
+                image: busybox
+                command: httpd -f
+                stop_signal: SIGKILL
+                volumes: ["shared:/data"]
+                deploy: { replicas: 2, labels: [swarm.volume=shared] }
             volumes: { data: {}, shared: {} }
             """
         );

@@ -1,4 +1,5 @@
 using Swarm.Api.Wire;
+using Swarm.Compose.Mounts;
 using StackService = Swarm.Chaos.Histories.StackService;
 
 namespace Swarm.Chaos.Stacks;
@@ -33,7 +34,7 @@ internal static class ServiceDescription
             KeptData =
             [
                 .. (template.ContainerSpec.Mounts ?? [])
-                    .Where(mount => IsLocalData(mount) && !IsDisposable(service.Spec.Labels) && !IsDisposable(mount.VolumeOptions?.Labels))
+                    .Where(mount => IsLocalData(mount) && !service.Spec.IsDisposable(mount))
                     .Select(mount => mount.Target!),
             ],
             BoundData =
@@ -49,9 +50,6 @@ internal static class ServiceDescription
             PublishedPorts = [.. (service.Spec.EndpointSpec?.Ports ?? []).Select(port => (int)(port.PublishedPort ?? 0))],
         };
     }
-
-    private static bool IsDisposable(IReadOnlyDictionary<string, string?>? labels) =>
-        labels?.GetValueOrDefault("swarm.volume") == "disposable";
 
     private static TimeSpan FirstCheck(HealthConfig check) =>
         Duration(check.StartPeriod) is { Ticks: > 0 } period

@@ -25,6 +25,8 @@ internal static class SpecFacts
 
     internal static bool IsDisposable(this ServiceSpec spec) => spec.Consent() == Model.VolumeLabel.Disposable;
 
+    internal static bool IsDisposable(this ServiceSpec spec, Mount mount) => spec.ClassOf(mount).IsDisposable;
+
     /// <summary>Classifies a mount as the managers will. A service that scales by itself counts as one with several replicas.</summary>
     internal static Model.Templates.MountClass ClassOf(this ServiceSpec spec, Mount mount) =>
         Model.Templates.MountClass.Of(
