@@ -89,7 +89,7 @@ internal static class UpgradeCheckCommand
     }
 
     private static bool IsFor(ClusterVolume volume, MountClass mount) =>
-        volume.Name.StartsWith(mount.Source.Split("{{")[0], StringComparison.Ordinal);
+        volume.State != "local" && volume.Name.StartsWith(mount.Source.Split("{{")[0], StringComparison.Ordinal);
 
     /// <param name="isRecorded">Whether the cluster can move it. Otherwise a plain name stands for a volume with driver options.</param>
     private static string? TextOf(Api.Wire.ServiceSpec spec, MountClass mount, DataEntry[] data, bool isRecorded)
