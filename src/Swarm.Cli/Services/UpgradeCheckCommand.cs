@@ -83,7 +83,7 @@ internal static class UpgradeCheckCommand
                 ).IsSplit
             )
             {
-                yield return new(name, record.Target, "continues, but needs a declaration before it is deployed anew");
+                yield return new(name, record.Target, "continues, but needs a declaration if it is removed and deployed again");
             }
         }
     }
@@ -106,7 +106,7 @@ internal static class UpgradeCheckCommand
         var isOfStack = spec.Label(ProjectLabels.KeepsVolumes) is not null;
         return mount switch
         {
-            { IsSplit: true } => "continues, but needs a declaration before it is created anew",
+            { IsSplit: true } => "continues, but needs a declaration if it is removed and created again",
             { IsOwned: false, Place: MountPlace.Volume } => null,
             { IsOwned: false } => "is saved by backup --all",
             _ when !isRecorded && !wasTied => Waits,

@@ -250,7 +250,8 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
         var isOfService = task.Spec.Networks.Any(one =>
             one.Target == Network.Id && one.Aliases.Contains(name, StringComparer.OrdinalIgnoreCase)
         );
-        return (isOwn || isServing) && !isOfService && name.Length <= MaxHostname ? [name] : [];
+        var isDue = isOwn || isServing;
+        return isDue && !isOfService && name.Length <= MaxHostname ? [name] : [];
     }
 
     private bool ServesWhileStarting(StoreView view, SwarmTask task) =>

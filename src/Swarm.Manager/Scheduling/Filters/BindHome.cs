@@ -161,7 +161,9 @@ internal sealed record BindHome(Node Node, string Source)
     private bool Binds(StoreView view, SwarmTask task)
     {
         var takesTasks = Node is { Status.State: NodeState.Ready, Spec.Availability: NodeAvailability.Active };
-        return takesTasks || (view.Cluster?.WaitsForVolumes == true && (!IsOnServer || MayMeetWriter(task)));
+        var isNeeded = !IsOnServer || MayMeetWriter(task);
+        var isAwaited = view.Cluster?.WaitsForVolumes == true && isNeeded;
+        return takesTasks || isAwaited;
     }
 
     /// <summary>
