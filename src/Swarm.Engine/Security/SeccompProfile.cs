@@ -62,21 +62,31 @@ public sealed record SeccompProfile
 
         if (!capabilities.Contains("CAP_SYS_ADMIN"))
         {
+            // clone3 passes its flags in memory, which seccomp cannot inspect, so it has no rule.
             rules.Add(SeccompRule.Allow(["clone"], new SeccompArgument(0, NamespaceFlags, 0, SeccompArgument.MaskedEqual)));
-
-            // clone3 passes its flags in memory, which seccomp cannot inspect. ENOSYS makes libc fall back to clone;
-            // EPERM would not.
-            rules.Add(new SeccompRule(["clone3"], ActionErrno, ENOSYS, []));
+            rules.AddRange(NamespaceBits.Select(bit => Deny(["clone"], new SeccompArgument(0, bit, bit, SeccompArgument.MaskedEqual))));
         }
+
+        // All other calls get ENOSYS, which makes libc fall back to an older one. That includes those that libseccomp does not know.
+        var ungranted = Syscalls.ByCapability.Values.SelectMany(calls => calls).Except(Syscalls.Granted(capabilities));
+        rules.Add(Deny([.. Syscalls.Denied, .. ungranted.Except(Syscalls.Conditional)]));
+        rules.Add(Deny(["socket"], new SeccompArgument(0, AF_ALG, 0, SeccompArgument.Equal)));
+        rules.Add(Deny(["socket"], new SeccompArgument(0, AF_VSOCK, 0, SeccompArgument.Equal)));
 
         return new SeccompProfile
         {
             DefaultAction = ActionErrno,
-            DefaultErrnoRet = EPERM,
+            DefaultErrnoRet = ENOSYS,
             Architectures = ArchitecturesOf(architecture),
             Rules = rules.DrainToImmutable(),
         };
     }
+
+    private static IEnumerable<ulong> NamespaceBits =>
+        Enumerable.Range(0, 32).Select(index => 1UL << index).Where(bit => (NamespaceFlags & bit) != 0);
+
+    private static SeccompRule Deny(ImmutableArray<string> names, params ReadOnlySpan<SeccompArgument> arguments) =>
+        new(names, ActionErrno, EPERM, [.. arguments]);
 
     private static ImmutableArray<string> ArchitecturesOf(Architecture architecture) =>
         architecture switch

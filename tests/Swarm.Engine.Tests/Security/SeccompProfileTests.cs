@@ -21,8 +21,15 @@ public sealed partial class SeccompProfileTests
     [InlineData("open_by_handle_at")]
     [InlineData("perf_event_open")]
     [InlineData("settimeofday")]
-    public void Dangerous_system_call_is_denied_by_default(string name) =>
-        Assert.DoesNotContain(Default.Rules, rule => rule.Names.Contains(name) && rule.Action == SeccompProfile.ActionAllow);
+    public void Dangerous_system_call_is_denied_by_default(string name)
+    {
+        var rule = Assert.Single(Default.Rules, rule => rule.Names.Contains(name));
+        Assert.Equal((SeccompProfile.ActionErrno, 1), (rule.Action, rule.ErrnoRet));
+    }
+
+    [Fact]
+    public void Unknown_system_call_gets_ENOSYS() =>
+        Assert.Equal((SeccompProfile.ActionErrno, 38), (Default.DefaultAction, Default.DefaultErrnoRet));
 
     [Theory]
     [InlineData("CAP_SYS_ADMIN", "unshare")]
@@ -39,10 +46,9 @@ public sealed partial class SeccompProfileTests
     [Fact]
     public void Creating_namespaces_requires_CAP_SYS_ADMIN()
     {
-        var clone = Assert.Single(Default.Rules, rule => rule.Names.Contains("clone"));
+        var clone = Assert.Single(Default.Rules, rule => rule.Names.Contains("clone") && rule.Action == SeccompProfile.ActionAllow);
         Assert.Equal(new SeccompArgument(0, 0x7E020000, 0, "SCMP_CMP_MASKED_EQ"), Assert.Single(clone.Arguments));
-        var clone3 = Assert.Single(Default.Rules, rule => rule.Names.Contains("clone3"));
-        Assert.Equal(("SCMP_ACT_ERRNO", 38), (clone3.Action, clone3.ErrnoRet));
+        Assert.DoesNotContain(Default.Rules, rule => rule.Names.Contains("clone3"));
 
         var admin = SeccompProfile.For(new HashSet<string> { "CAP_SYS_ADMIN" }, Architecture.X64);
         Assert.All(admin.Rules.Where(rule => rule.Names.Contains("clone") || rule.Names.Contains("clone3")), rule =>
@@ -59,7 +65,10 @@ public sealed partial class SeccompProfileTests
     [InlineData(44, true)] // AF_XDP
     public void Socket_families_are_allowed_except_AF_ALG_and_AF_VSOCK(ulong family, bool isAllowed)
     {
-        var rules = Default.Rules.Where(rule => rule.Names.Contains("socket")).Select(rule => Assert.Single(rule.Arguments)).ToList();
+        var rules = Default
+            .Rules.Where(rule => rule.Names.Contains("socket") && rule.Action == SeccompProfile.ActionAllow)
+            .Select(rule => Assert.Single(rule.Arguments))
+            .ToList();
         Assert.Equal(
             isAllowed,
             rules.Exists(argument =>
@@ -100,7 +109,9 @@ public sealed partial class SeccompProfileTests
     public void Denied_system_calls_are_not_allowed_by_any_capability()
     {
         var every = SeccompProfile.For(Syscalls.ByCapability.Keys.ToImmutableSortedSet(), Architecture.X64);
-        Assert.Empty(Syscalls.Denied.Intersect(every.Rules.SelectMany(rule => rule.Names)));
+        Assert.Empty(
+            Syscalls.Denied.Intersect(every.Rules.Where(rule => rule.Action == SeccompProfile.ActionAllow).SelectMany(rule => rule.Names))
+        );
     }
 
     /// <summary>System calls added by newer kernel headers must be classified explicitly.</summary>
