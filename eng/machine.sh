@@ -78,6 +78,10 @@ install_command() {
     fi
     for package; do words+=("${package_names[${words[0]}/$package]-$package}"); done
     [ "$(id -u)" -eq 0 ] || words=(sudo "${words[@]}")
+    # Red Hat and its rebuilds have busybox only in EPEL.
+    if [[ " ${words[*]} " == *" dnf "*" busybox "* && ! -e /etc/fedora-release ]]; then
+        words+=("  # first enable EPEL, which has busybox")
+    fi
     echo "${words[*]}"
 }
 

@@ -11,6 +11,7 @@ require_lab_support() {
 require_kernel() {
     local release=$1 lists=${2:-/lib/modules/$1} module remedy="install your distribution's current standard kernel, and reboot"
     [[ ${release,,} != *microsoft* ]] || remedy="use WSL 2, and run 'wsl --update' in Windows"
+    [[ $release != *-raspi ]] || remedy="install the package linux-modules-extra-raspi, and reboot"
     if [[ $release =~ ^([0-9]+)\.([0-9]+) ]] && ((BASH_REMATCH[1] * 1000 + BASH_REMATCH[2] < 5010)); then
         die "a lab needs Linux 5.10, and this is $release: $remedy"
     fi

@@ -115,7 +115,9 @@ public sealed record LabOptions
 
         if (Busybox is not null && !File.Exists(Busybox))
         {
-            throw new LabException($"{Busybox} does not exist: install the package busybox-static, or busybox on Fedora");
+            throw new LabException(
+                $"{Busybox} does not exist: install the package busybox-static, or busybox on Fedora, and from EPEL on Red Hat"
+            );
         }
 
         return this;
