@@ -19,16 +19,19 @@ internal static class ContainerConnections
         // The owner is looked up after the listing, so no listed socket is younger than that answer.
         var affected = Affected(all, gone).ToLookup(one => one.Gone, one => one.Socket);
         var inUse = affected.Select(group => group.Key).Where(owners.IsInUse).ToHashSet();
-        sockets.Abort(affected.Where(group => !inUse.Contains(group.Key)).SelectMany(group => group));
+        var ended = affected.Where(group => !inUse.Contains(group.Key)).SelectMany(group => group).ToList();
 
+        // The prompts do not wait for the aborts, which some kernels refuse.
         using var prompts = new TcpPrompts();
         var uncertain = all.Where(socket => doubted.Any(subnet => subnet.Contains(socket.Remote.Address)))
-            .Concat(inUse.SelectMany(address => affected[address]));
+            .Concat(inUse.SelectMany(address => affected[address]))
+            .Except(ended);
         foreach (var socket in uncertain.Where(socket => socket.State != TcpState.SynSent))
         {
             prompts.Prompt(socket.Local, socket.Remote);
         }
 
+        sockets.Abort(ended);
         prompts.ThrowIfRefused();
         return inUse;
     }
