@@ -97,6 +97,7 @@ internal sealed partial class CommandTree
                 new("connect", ConnectCommand.Create),
                 new("create", Networks.CreateCommand.Create),
                 new("disconnect", NetworkCommands.Disconnect),
+                new("encryption", EncryptionCommand.Create),
                 new("inspect", NetworkCommands.Inspect),
                 new(["ls", "list"], NetworkCommands.List),
                 new("prune", NetworkCommands.PruneUnused),

@@ -211,12 +211,14 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                     Checkup = new(options.DataRoot, runtimes.Default.Path, bridgeName, new(containers, containerNetwork, time), time)
                     {
                         DataPath = probe,
+                        EarlierPorts = () => Checkups.FirewallChecks.OfEarlierPorts(bridge),
                         DisplacedLogs = () => DisplacedLogs.Findings(clusterFolder),
                         Links = new(containers, bridge),
                         Containers = () => containers.Containers.Select(one => (TaskContainer.TaskIdOf(one.Record), one.State)),
                         Use = new Checkups.DiskUse(containers, cache, images.Registry, options.DataRoot),
                         Conditions = conditions,
                     },
+                    Bridge = bridge,
                     Floating = floating,
                     Mounts = survey,
                     Audit = audit,
@@ -226,6 +228,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                 cluster
             )
             {
+                Firewalls = bridge.OtherFirewalls,
                 Sites = new ProxyHost(() => bridge.Tables, new IngressSockets(bridgeName).Bind, traffic)
                 {
                     SetFloating = floating.Set,
@@ -381,6 +384,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
             RoutesDirectly = options.Network.DirectRouting,
             HasPortProxy = options.Network.PortProxy,
             Forwards = options.Network.IpForwarding,
+            ForwardsForOthers = options.Network.ForwardsForOthers,
             Mtu = options.Network.Mtu,
             DefaultPools = options.Network.AddressPools.Count > 0 ? [.. options.Network.AddressPools] : DefaultPools.Docker,
             DefaultNetworkOptions = options.Network.DriverOptions,

@@ -24,6 +24,9 @@ internal sealed record NodeTasks(ITaskExecutor Executor, INodeWork Work, EventBu
     /// <inheritdoc cref="Images"/>
     internal FloatingAddresses? Floating { get; init; }
 
+    /// <inheritdoc cref="Images"/>
+    internal Networking.Firewalls.OtherFirewalls? Firewalls { get; init; }
+
     /// <summary>The HTTP proxy through which this node reaches the internet, if any.</summary>
     internal System.Net.IWebProxy? WebProxy { get; init; }
 

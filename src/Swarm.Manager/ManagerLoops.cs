@@ -117,6 +117,7 @@ public sealed partial class ManagerLoops(
             term.RunOutsideAsync("floating addresses", outside =>
                 new FloatingConditions(store, new FloatingControl(store, outside.Nodes, time), Conditions, time).RunAsync
             ),
+            term.RunOutsideAsync("encryption", outside => new EncryptionTrials(store, outside.Nodes, Conditions, time).RunAsync),
             term.RunOutsideAsync("alerts", outside =>
                 new AlertLoop(store, outside.Alerts ?? AlertSender.Through(outside.WebProxy, time), Conditions, time).RunAsync
             ),

@@ -110,6 +110,14 @@ public sealed record Cluster : VersionedRecord, IStoreObject
     [Key(24)]
     public ImmutableArray<NodeDataBackup> NodeDataBackups { get; init; } = [];
 
+    /// <summary>The owner's word on the network between the nodes.</summary>
+    [Key(25)]
+    public EncryptionPolicy Encryption { get; init; }
+
+    /// <summary>Whether every overlay network gets keys, whatever its options say.</summary>
+    [Key(26)]
+    public bool EncryptsAll { get; init; }
+
     [IgnoreMember]
     public string? UniqueName => Spec.Annotations.Name;
 
@@ -117,6 +125,14 @@ public sealed record Cluster : VersionedRecord, IStoreObject
     public TableKind Table => TableKind.Cluster;
 
     public IStoreObject WithMeta(Meta meta) => this with { Meta = meta };
+}
+
+public enum EncryptionPolicy : byte
+{
+    /// <summary>The addresses of the nodes decide.</summary>
+    Auto = 0,
+    On = 1,
+    Off = 2,
 }
 
 [MessagePackObject]

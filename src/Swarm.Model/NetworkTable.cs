@@ -134,6 +134,10 @@ public sealed record NetworkService : VersionedRecord
     /// <summary>Networks in CIDR notation.</summary>
     [Key(7)]
     public ImmutableArray<string> AllowedClients { get; init; } = [];
+
+    /// <summary>Those of <see cref="Ports"/> whose clients each node's own firewall must admit.</summary>
+    [Key(8)]
+    public ImmutableArray<PortConfig> GuardedPorts { get; init; } = [];
 }
 
 /// <summary>A node that participates in a network.</summary>

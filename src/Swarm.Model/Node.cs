@@ -210,6 +210,14 @@ public sealed record NodeDescription : VersionedRecord
     /// <summary>Whether the node enforces the labels of private sites and ports.</summary>
     [Key(23)]
     public bool LimitsAccess { get; init; }
+
+    /// <summary>Whether the node takes part in the trial before a cluster is encrypted, and converts its networks.</summary>
+    [Key(24)]
+    public bool TriesEncryption { get; init; }
+
+    /// <summary>The firewall that drops incoming connections by default, or <c>null</c>.</summary>
+    [Key(25)]
+    public NodeFirewall? Firewall { get; init; }
 }
 
 [MessagePackObject]
@@ -287,6 +295,10 @@ public sealed record NodeStatus : VersionedRecord
     /// <summary>Whether the node is drained, and has finished handing over its floating addresses and its visitors.</summary>
     [Key(12)]
     public bool HasLeftFront { get; init; }
+
+    /// <summary>The address that carries the overlay networks.</summary>
+    [IgnoreMember]
+    internal string DataAddress => DataPathAddress.Length > 0 ? DataPathAddress : Address;
 }
 
 [MessagePackObject]

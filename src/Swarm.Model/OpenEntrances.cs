@@ -30,7 +30,7 @@ internal static class OpenEntrances
 
     private static bool LeadsTo(Site site, PortConfig port) => port.Protocol == PortProtocol.Tcp && port.TargetPort == site.Port;
 
-    private static bool IsLoopback(ServiceSpec spec, PortConfig port) =>
+    internal static bool IsLoopback(ServiceSpec spec, PortConfig port) =>
         port.PublishMode == PublishMode.Host
         && ProjectLabels
             .AddressesOf(spec.Task.Container, port)

@@ -314,6 +314,10 @@ public sealed record ServiceEndpoint : VersionedRecord
 
     [Key(2)]
     public ImmutableArray<VirtualIp> VirtualIps { get; init; } = [];
+
+    /// <summary>Those of <see cref="Ports"/> that obey the firewalls of the nodes. Earlier versions have published the others.</summary>
+    [Key(3)]
+    public ImmutableArray<PortConfig> GuardedPorts { get; init; } = [];
 }
 
 [MessagePackObject]

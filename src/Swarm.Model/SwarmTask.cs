@@ -184,6 +184,10 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     [Key(36), Shared]
     public string ExpectedStorage { get; init; } = "";
 
+    /// <summary>The ports of the task's own node that obey its firewall, like <see cref="ServiceEndpoint.GuardedPorts"/>.</summary>
+    [Key(37)]
+    public ImmutableArray<PortConfig> GuardedPorts { get; init; } = [];
+
     /// <summary>Whether the task owns what it writes. Older managers have said so with a label.</summary>
     [IgnoreMember]
     internal bool KeepsData => IsSingle || (Slot == 1 && ServiceLabels.ContainsKey(ProjectLabels.KeepsVolumes));

@@ -6,16 +6,19 @@ namespace Swarm.Networking;
 public static class NodeLinks
 {
     internal const string IngressPrefix = "si",
+        GatePrefix = "sg",
+        GateReturnPrefix = "sr",
         BridgePrefix = "br-",
         GatewayBridge = "docker_gwbridge";
 
     private const int IdLength = 12;
 
     /// <summary>
-    /// Returns whether a link is the bridge of a network or the veth of published service ports. The default bridge has
+    /// Returns whether a link is the bridge of a network or a veth of published ports. The default bridge has
     /// a configurable name and is not recognised.
     /// </summary>
-    public static bool IsOurs(string link) => link == GatewayBridge || HasId(link, BridgePrefix) || HasId(link, IngressPrefix);
+    public static bool IsOurs(string link) =>
+        link == GatewayBridge || Array.Exists([BridgePrefix, IngressPrefix, GatePrefix, GateReturnPrefix], prefix => HasId(link, prefix));
 
     private static bool HasId(string link, string prefix) =>
         link.Length == prefix.Length + IdLength

@@ -24,6 +24,7 @@ public sealed class ReaderRoutesTests
         "/images/search /distribution/{name}/json /distribution/{**path} /networks/{id}/check /system/checkup /swarm/image",
         // No reader is known to need them.
         "/autoupdates /services/{id}/autoupdate /swarm/cleanup-policy /swarm/volume-policy /swarm/consensus /swarm/recovery",
+        "/swarm/encryption",
         "/swarm/content /swarm/data /swarm/volumes /swarm/volumes/{name} /plugins /plugins/{**name} /metrics /metrics/targets",
     ];
 

@@ -31,6 +31,22 @@ public sealed class MachineChecksTests
         Assert.Contains("CONFIG_INET_DIAG_DESTROY", finding.Advice);
     }
 
+    [Theory]
+    [InlineData(179, false, FindingLevel.Ok)]
+    [InlineData(181, false, FindingLevel.Warning)]
+    [InlineData(181, true, FindingLevel.Ok)]
+    public void Old_build_of_a_server_is_a_warning(int days, bool isLabNode, FindingLevel level)
+    {
+        var version = new Linux.ProgramVersion("1.4.0", "ca1d4e23", "2027-01-01T00:00:00Z");
+        var finding = MachineChecks.Build(version, isLabNode, new DateTimeOffset(2027, 1, 1, 0, 0, 0, TimeSpan.Zero).AddDays(days));
+        Assert.Equal(level, finding.Level);
+        Assert.Contains($".NET {Environment.Version}", finding.Text);
+    }
+
+    [Fact]
+    public void Ubuntu_on_a_Raspberry_Pi_is_told_the_package_with_the_modules() =>
+        Assert.Contains("linux-modules-extra-raspi", MachineChecks.MissingModules("5.15.0-1034-raspi", new HashSet<string>()));
+
     [Fact]
     public void Node_of_a_lab_needs_no_time_service() =>
         Assert.Empty(Problems(Good with { IsClockSynchronized = false, IsLabNode = true }));

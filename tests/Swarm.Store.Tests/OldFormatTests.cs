@@ -130,6 +130,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("access.snapshot"))), GoldenAccess.All);
 
     [Fact]
+    public void Records_of_the_first_guarded_ports_and_encrypted_clusters_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("firewalls.snapshot"))), GoldenFirewalls.All);
+
+    [Fact]
     public void Records_of_the_first_late_crashes_and_former_sites_can_be_loaded() =>
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("crashes.snapshot"))), GoldenCrashes.All);
 

@@ -23,6 +23,7 @@ public static class ManagerEndpoints
         );
         BackupEndpoints.Map(routes, access);
         CleanupEndpoints.Map(routes, access);
+        EncryptionEndpoints.Map(routes, access);
     }
 
     private static async Task TransferAsync(HttpContext context, INodeLifecycle node, ManagerAccess access)

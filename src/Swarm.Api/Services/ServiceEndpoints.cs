@@ -194,6 +194,7 @@ public static class ServiceEndpoints
             .Warnings(spec, before)
             .OfType<string>()
             .Concat(before is null ? Inheritance.Notices(view, spec) : [])
+            .Concat(Manager.Allocation.GuardedPorts.Notices(view.Nodes, spec, before))
             .Concat(DataRisks.Of(view, spec).Select(risk => risk.Printable()).Select(risk => $"{risk.Message}: {risk.Remedy}"));
 
     /// <summary>Tells clients that the managers add the digest to a tag, so that they need not ask its registry.</summary>

@@ -20,6 +20,7 @@ namespace Swarm.Api.Wire;
 [JsonSerializable(typeof(ClusterVolumeChange))]
 [JsonSerializable(typeof(VolumePolicy))]
 [JsonSerializable(typeof(CleanupPolicy))]
+[JsonSerializable(typeof(EncryptionSetting))]
 [JsonSerializable(typeof(NodeSpec))]
 [JsonSerializable(typeof(Node))]
 [JsonSerializable(typeof(IReadOnlyList<Node>))]

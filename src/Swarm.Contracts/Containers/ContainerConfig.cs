@@ -67,6 +67,9 @@ public sealed record ContainerCreateRequest : ContainerConfig
 {
     public HostConfig? HostConfig { get; init; }
     public NetworkingConfig? NetworkingConfig { get; init; }
+
+    /// <summary>Not in the API: the ports of a task, such as 80/tcp, that obey the host's firewall. <c>null</c> stands for all.</summary>
+    internal IReadOnlyList<string>? GuardedPorts { get; init; }
 }
 
 public sealed record EmptyObject;

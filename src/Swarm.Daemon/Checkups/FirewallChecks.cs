@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
+using Swarm.Model;
+using Swarm.Networking.Bridge;
 using Swarm.Rpc.Work;
 
 namespace Swarm.Checkups;
@@ -77,6 +79,28 @@ internal static partial class FirewallChecks
             $"delete that rule; nft --handle list chain {place} shows it"
         );
 
+    /// <summary>Lists the ports that an earlier version has published, and that therefore pass a firewall that drops by default.</summary>
+    public static IEnumerable<Finding> OfEarlierPorts(BridgeNetworks networks)
+    {
+        var ofContainers =
+            from port in networks.Sandboxes.Values.SelectMany(sandbox => sandbox.Ports)
+            where !port.IsGuarded && !IPAddress.IsLoopback(port.HostAddress ?? IPAddress.Any)
+            select $"{port.HostPort}/{port.Protocol}";
+        var ofServices =
+            from service in networks.Tables.Values.SelectMany(table => table.Services.Values)
+            from port in service.Ports.Except(service.GuardedPorts)
+            select $"{port.PublishedPort}/{port.Protocol}".ToLowerInvariant();
+        var open = ofContainers.Union(ofServices).Order(StringComparer.Ordinal).ToList();
+        if (open.Count > 0 && networks.OtherFirewalls.Incoming is not null)
+        {
+            yield return Finding.Warning(
+                Topic,
+                $"these ports are older than the upgrade, and are open to everybody whatever the firewall says: {string.Join(", ", open)}",
+                "name their clients with the label swarm.ingress.allow, or remove each port and publish it again"
+            );
+        }
+    }
+
     private static IEnumerable<(string Name, string Text)> TablesOf(string rules) =>
         ("\n" + rules).Split("\ntable ").Skip(1).Select(table => (table.Split(" {")[0], table));
 
@@ -116,37 +140,19 @@ internal static partial class FirewallChecks
     /// <summary>VXLAN is not authenticated, so the ports of overlays are opened for the other nodes only.</summary>
     private static string Opening(string name, string table, string chain, List<string> ports, List<string> nodes)
     {
-        var rules = ports.SelectMany(
-            port => IsOfOverlays(port) ? nodes : [""],
-            (port, source) => Command(port.Split('/')[0], port.Split('/')[1], source)
-        );
-        return string.Join(" && ", name == Firewalld ? rules.Append("firewall-cmd --reload") : rules);
-
-        string Command(string number, string protocol, string source)
-        {
-            var isForAll = source.Length == 0;
-            if (name == Firewalld)
-            {
-                var family = IsIPv6(source) ? "ipv6" : "ipv4";
-                var rule = $"rule family={family} source address={source} port port={number} protocol={protocol} accept";
-                return "firewall-cmd --permanent " + (isForAll ? $"--add-port={number}/{protocol}" : $"--add-rich-rule='{rule}'");
-            }
-
-            if (table.Contains("-user-input", StringComparison.Ordinal))
-            {
-                return isForAll ? $"ufw allow {number}/{protocol}" : $"ufw allow from {source} to any port {number} proto {protocol}";
-            }
-
-            if (IsOfIptables(name, chain))
-            {
-                var program = name.StartsWith("ip6 ", StringComparison.Ordinal) ? "ip6tables" : "iptables";
-                return $"{program} -I INPUT {(isForAll ? "" : $"-s {source} ")}-p {protocol} --dport {number} -j ACCEPT";
-            }
-
-            var match = $"{(IsIPv6(source) ? "ip6" : "ip")} saddr {source} ";
-            return $"nft insert rule {name} {chain} {(isForAll ? "" : match)}{protocol} dport {number} accept";
-        }
+        var firewall = new NodeFirewall { Kind = KindOf(name, table, chain), Chain = $"{name} {chain}" };
+        return firewall.Opening(ports.SelectMany(port => IsOfOverlays(port) ? nodes : [""], (port, source) => (port, source)));
     }
+
+    private static FirewallKind KindOf(string name, string table, string chain) =>
+        name switch
+        {
+            Firewalld => FirewallKind.Firewalld,
+            _ when table.Contains("-user-input", StringComparison.Ordinal) => FirewallKind.Ufw,
+            "ip6 filter" when IsOfIptables(name, chain) => FirewallKind.Ip6tables,
+            _ when IsOfIptables(name, chain) => FirewallKind.Iptables,
+            _ => FirewallKind.Nftables,
+        };
 
     private static bool IsOfOverlays(string port) => port.EndsWith("/udp", StringComparison.Ordinal);
 

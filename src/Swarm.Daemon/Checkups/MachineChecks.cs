@@ -17,6 +17,8 @@ internal static class MachineChecks
 
     private const string KernelAdvice = "install a kernel with these modules";
 
+    private static readonly TimeSpan OldBuild = TimeSpan.FromDays(180);
+
     /// <summary>eng/preflight.sh has the same list.</summary>
     private static readonly string[] RequiredModules =
     [
@@ -72,8 +74,28 @@ internal static class MachineChecks
         return $"Linux {kernel} probably cannot load one of {string.Join(", ", needed)}: {AdviceFor(kernel)}";
     }
 
+    /// <summary>Updates of the system do not reach the runtime and the web server inside the program (SECURITY.md).</summary>
+    /// <param name="isLabNode">The internet does not reach such a node, and its clock may be set ahead.</param>
+    public static Finding Build(Linux.ProgramVersion version, bool isLabNode, DateTimeOffset now)
+    {
+        var runtime = $"the program contains .NET {Environment.Version}";
+        var isDated = DateTimeOffset.TryParse(version.CommitTime, System.Globalization.CultureInfo.InvariantCulture, out var committed);
+        return isDated && !isLabNode && now - committed > OldBuild
+            ? Finding.Warning(
+                "build",
+                $"{runtime}, which updates of the system do not patch, and its source is {(now - committed).Days} days old",
+                "update the source and the .NET SDK, and run ./swarm machine init --upgrade"
+            )
+            : Finding.Ok("build", runtime);
+    }
+
     private static string AdviceFor(string kernel) =>
-        kernel.Contains("microsoft", StringComparison.OrdinalIgnoreCase) ? "run 'wsl --update' in Windows" : KernelAdvice;
+        kernel switch
+        {
+            _ when kernel.Contains("microsoft", StringComparison.OrdinalIgnoreCase) => "run 'wsl --update' in Windows",
+            _ when kernel.EndsWith("-raspi", StringComparison.Ordinal) => "install the package linux-modules-extra-raspi, and reboot",
+            _ => KernelAdvice,
+        };
 
     private static Finding Kernel(Machine machine)
     {

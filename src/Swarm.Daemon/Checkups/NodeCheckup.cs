@@ -31,6 +31,8 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
 
     public Func<IEnumerable<Finding>> DisplacedLogs { get; init; } = () => [];
 
+    public Func<IEnumerable<Finding>> EarlierPorts { get; init; } = () => [];
+
     /// <summary>Lists the node's containers, each with the id of its task if it has one.</summary>
     public Func<IEnumerable<(string? TaskId, ContainerState State)>> Containers { get; init; } = () => [];
 
@@ -42,6 +44,7 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
         using var timeout = new CancellationTokenSource(Limit, time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         var connecting = Task.WhenAll(request.Peers.Select(peer => ConnectAsync(peer, limit.Token)));
+        var port = PortTrial.RunAsync(request.TriedPort, time, limit.Token);
         var (small, large) = (ProbeAsync(isFullSize: false, cancellation), ProbeAsync(isFullSize: true, cancellation));
         var lossy = DataPath?.FindLossyAsync(cancellation) ?? Task.FromResult<ImmutableArray<string>?>(null);
         var machine = await Machine.ReadAsync(dataRoot, runtime, limit.Token);
@@ -52,7 +55,9 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
             .ToList();
         var findings = MachineChecks
             .Of(machine, PortsOf(request), bridge, request.DataPathSources)
+            .Append(MachineChecks.Build(ProgramVersion.Current, machine.IsLabNode, started))
             .Concat(FirewallChecks.OfPublished(machine.Firewall ?? "", request.PublishedPorts, request.TargetPorts))
+            .Concat(EarlierPorts())
             .Concat(Links?.Run() ?? [])
             .Concat(HasFailedDisk ? [] : DisplacedLogs())
             .Select(finding =>
@@ -78,6 +83,7 @@ internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge
             Silent = await small,
             SilentAtFullSize = await large,
             Lossy = await lossy,
+            TriedPort = await port,
             LiveTasks = TasksWhere(state => state.IsRunning),
             PausedTasks = TasksWhere(state => state.Status == Engine.Records.ContainerStatus.Paused),
             Finished = time.GetUtcNow(),

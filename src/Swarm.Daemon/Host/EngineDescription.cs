@@ -34,6 +34,7 @@ internal static class EngineDescription
             RunsDeployments = true,
             GuardsBlobs = true,
             LimitsAccess = true,
+            TriesEncryption = true,
             MetricsAddress = options.Metrics?.ToString() ?? "",
             EngineLabels = ImmutableSortedDictionary.CreateRange(
                 StringComparer.Ordinal,

@@ -247,7 +247,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
             BeforeFollowing = (first, token) => _role.YieldToRecoveryAsync(first.Recoveries, first.Managers, token),
         };
         _journal = new FileJournal(Path.Combine(_parts.Directory, "agent")) { Logger = _parts.Loggers.CreateLogger<FileJournal>() };
-        var network = new ReportedNetwork(() => _record, _parts.Time);
+        var network = new ReportedNetwork(() => _record, _parts.Tasks.Firewalls, _parts.Time);
         _agent = new NodeAgent(
             Identity.NodeId,
             client,

@@ -34,6 +34,8 @@ internal sealed class ContainerNetwork(
             ? [.. bridge.Pools.Select(pool => pool.Gateway).OfType<IPAddress>()]
             : [IPAddress.Loopback];
 
+    public Model.NodeFirewall? Firewall => networks.OtherFirewalls.Incoming;
+
     public async Task<NetworkSandbox> AttachAsync(NetworkRequest request, CancellationToken cancellation)
     {
         var wanted = new List<Networking.Sandboxes.EndpointRequest>();
@@ -389,6 +391,7 @@ internal sealed class ContainerNetwork(
             .. ports.Select(port => new PortMapping(port.Protocol, port.ContainerPort, port.HostAddress, port.HostPort)
             {
                 LastHostPort = port.LastHostPort,
+                IsGuarded = port.IsGuarded,
             }),
         ];
 }

@@ -1,12 +1,13 @@
 using Swarm.Model;
+using Swarm.Networking.Firewalls;
 using Swarm.Networking.Netlink;
 using Swarm.Networking.Networks;
 
 namespace Swarm.Daemon;
 
-/// <summary>Remembers the subnets and the MTU that the managers were told, and notices when the machine has others.</summary>
+/// <summary>Remembers the subnets, the MTU and the firewall that the managers were told, and notices when the machine has others.</summary>
 /// <param name="record">Returns the node's current record.</param>
-internal sealed class ReportedNetwork(Func<NodeRecord> record, TimeProvider time)
+internal sealed class ReportedNetwork(Func<NodeRecord> record, OtherFirewalls? firewalls, TimeProvider time)
 {
     /// <summary>Time from a change to the comparison. Changes come in bursts, and every container that starts causes some.</summary>
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(2);
@@ -14,18 +15,31 @@ internal sealed class ReportedNetwork(Func<NodeRecord> record, TimeProvider time
     private readonly Lock _lock = new();
     private NodeDescription? _reported;
 
-    /// <summary>Adds the subnets and the MTU to the description that opens a session.</summary>
+    /// <summary>Adds them to the description that opens a session.</summary>
     internal NodeDescription Describe(NodeDescription description)
     {
         lock (_lock)
         {
-            return _reported = NodeSubnets.In(description, record());
+            return _reported = NodeSubnets.In(description, record()) with { Firewall = firewalls?.Incoming };
         }
     }
 
     /// <summary>Runs until cancelled. Does no work while the machine's network stays as it is.</summary>
     /// <param name="reportAgain">Must lead to a call of <see cref="Describe"/>.</param>
     internal async Task WatchAsync(Action reportAgain, CancellationToken cancellation)
+    {
+        firewalls?.IncomingChanged += reportAgain;
+        try
+        {
+            await WatchRoutesAsync(reportAgain, cancellation);
+        }
+        finally
+        {
+            firewalls?.IncomingChanged -= reportAgain;
+        }
+    }
+
+    private async Task WatchRoutesAsync(Action reportAgain, CancellationToken cancellation)
     {
         while (true)
         {

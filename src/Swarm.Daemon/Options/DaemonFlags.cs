@@ -136,10 +136,7 @@ internal static class DaemonFlags
         },
         new("ip", FlagKind.Address, "ip", "Default host address of published ports"),
         new("ip-forward", FlagKind.Bool, "", "Enable IP forwarding on the host"),
-        new("ip-forward-no-drop", FlagKind.Bool, "", "Keep the host's FORWARD policy when enabling IP forwarding")
-        {
-            Remark = "is always on: the daemon never changes policies of the host",
-        },
+        new("ip-forward-no-drop", FlagKind.Bool, "", "Route for other machines too when enabling IP forwarding"),
         new("ip-masq", FlagKind.Bool, "", "Masquerade outgoing traffic of the default bridge network"),
         new("ip6tables", FlagKind.Bool, "", "Create firewall rules for IPv6")
         {

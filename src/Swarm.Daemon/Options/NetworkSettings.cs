@@ -60,6 +60,9 @@ public sealed record NetworkSettings
     /// <summary>Enables IP forwarding on the host.</summary>
     public bool IpForwarding { get; init; } = true;
 
+    /// <summary>--ip-forward-no-drop.</summary>
+    internal bool ForwardsForOthers { get; init; }
+
     /// <summary>Pools from which new networks get a subnet of the given prefix length. Empty for Docker's pools.</summary>
     public IReadOnlyList<DefaultPool> AddressPools { get; init; } = [];
 

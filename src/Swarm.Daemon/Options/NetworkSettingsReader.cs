@@ -51,6 +51,7 @@ internal static class NetworkSettingsReader
             DirectRouting = values.Bool("allow-direct-routing"),
             PortProxy = values.Bool("userland-proxy", true),
             IpForwarding = values.Bool("ip-forward", true),
+            ForwardsForOthers = values.Bool("ip-forward-no-drop"),
             AddressPools = [.. values.All("default-address-pool").Select(Pool)],
             DriverOptions = DriverOptions(values),
         };

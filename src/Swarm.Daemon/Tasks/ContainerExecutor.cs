@@ -69,7 +69,11 @@ internal sealed class ContainerExecutor(
             progress("creating");
             var image = images.Find(task.Spec.Container.Image)?.Config;
             var mounts = AnonymousVolumes.Name(task, [.. request.HostConfig!.Mounts!, .. copies], image?.Volumes ?? [], engine.Volumes);
-            request = request with { HostConfig = request.HostConfig with { Mounts = mounts } };
+            request = request with
+            {
+                HostConfig = request.HostConfig with { Mounts = mounts },
+                GuardedPorts = [.. task.GuardedPorts.Select(TaskContainer.KeyOf)],
+            };
             request = new StatefulTasks(engine, projects, survey.Storage).Complete(
                 task,
                 request,

@@ -121,6 +121,20 @@ internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, N
     public Task<CheckupResponse> CheckupAsync(NodeIdentity caller, CheckupRequest request, CancellationToken cancellation) =>
         Checkup.RunAsync(request, cancellation);
 
+    internal required Networking.Bridge.BridgeNetworks Bridge { private get; init; }
+
+    public async Task<EncryptionTrialResponse> TryEncryptionAsync(EncryptionTrialRequest request, CancellationToken cancellation)
+    {
+        try
+        {
+            return new() { Unheard = [.. await Bridge.TryEncryptionAsync(request.NodeId, request.Nodes, cancellation)] };
+        }
+        catch (Networking.NetworkFault fault)
+        {
+            throw new RpcFault(RpcStatus.FailedPrecondition, fault.Message);
+        }
+    }
+
     internal required AuditTrail Audit { get; init; }
 
     public Task<AuditResponse> AuditAsync(NodeIdentity caller, Model.AuditQuery query, CancellationToken cancellation)

@@ -227,12 +227,14 @@ internal static class TaskContainer
             item.TargetPort == port.ContainerPort && item.Protocol.ToString().Equals(port.Protocol, StringComparison.OrdinalIgnoreCase);
     }
 
+    /// <summary>Returns a port of the container in the form of Docker's API, such as 80/tcp.</summary>
+    internal static string KeyOf(PortConfig port) =>
+        string.Create(CultureInfo.InvariantCulture, $"{port.TargetPort}/{port.Protocol.ToString().ToLowerInvariant()}");
+
     /// <summary>Returns the ports published only on the node of the task (mode=host).</summary>
     private static Dictionary<string, IReadOnlyList<PortBinding>?> PortBindings(SwarmTask task) =>
         task
-            .Status.HostPorts.GroupBy(port =>
-                string.Create(CultureInfo.InvariantCulture, $"{port.TargetPort}/{port.Protocol.ToString().ToLowerInvariant()}")
-            )
+            .Status.HostPorts.GroupBy(KeyOf)
             .ToDictionary(
                 same => same.Key,
                 same =>

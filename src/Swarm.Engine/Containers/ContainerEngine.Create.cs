@@ -93,7 +93,8 @@ public sealed partial class ContainerEngine
 
         var id = ContainerIds.New();
         var (config, command) = ImageDefaults.Apply(request, imageVolumes ? image.Config : image.Config with { Volumes = [] }, id[..12]);
-        PortRequests.Of(config, host);
+        var ports = PortRequests.Of(config, host);
+        warnings?.AddRange(PortRequests.Notices(ports, _network.Firewall));
         ContainerLinks.Check(host, _index);
         var networks = await ContainerNetworks.OfAsync(request, host, _network, cancellation);
         var mounts = BindSources.Cover(MountResolution.Of(config, BindSources.Apply(host), _options.DataRoot, VolumesFrom));
@@ -113,6 +114,7 @@ public sealed partial class ContainerEngine
                 Command = command,
                 Mounts = [.. resolved.Select(m => m.Mount)],
                 PrivateFiles = privateFiles ?? [],
+                GuardedPorts = request.GuardedPorts ?? [.. ports.Select(PortRequests.KeyOf).Distinct()],
             };
             VolumeUsers.BeginCreation(record);
             await PrepareAsync(record, image, resolved, cancellation);

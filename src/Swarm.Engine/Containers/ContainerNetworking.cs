@@ -228,12 +228,7 @@ public sealed class ContainerNetworking
     private NetworkRequest RequestOf(ContainerRecord record)
     {
         var (inside, host) = NetworkFiles.Upstream(NetworkFiles.WithDns(record.HostConfig, _options.Defaults));
-        return new NetworkRequest(
-            record.Id,
-            record.Name,
-            ContainerNetworks.Requests(record, _index.Get),
-            PortRequests.Of(record.Config, record.HostConfig)
-        )
+        return new NetworkRequest(record.Id, record.Name, ContainerNetworks.Requests(record, _index.Get), PortRequests.Of(record))
         {
             NameServers = inside,
             HostNameServers = host,

@@ -45,6 +45,9 @@ public interface IContainerNetwork
 
     /// <summary>The host's addresses on the default network, which `host-gateway` stands for.</summary>
     ImmutableArray<IPAddress> HostGateways { get; }
+
+    /// <summary>The host's firewall that drops incoming connections by default, or `null`.</summary>
+    Model.NodeFirewall? Firewall => null;
 }
 
 /// <summary>The properties of a network that the engine needs.</summary>
@@ -119,6 +122,9 @@ public sealed record PublishedPort(string Protocol, int ContainerPort, IPAddress
     /// Last port of a requested range, of which the first free port is used; 0 if a single port is requested.
     /// </summary>
     public int LastHostPort { get; init; }
+
+    /// <summary>Whether the host's firewall must admit its clients.</summary>
+    internal bool IsGuarded { get; init; }
 }
 
 /// <param name="NamespacePath">Path of the network namespace, for setns(2).</param>

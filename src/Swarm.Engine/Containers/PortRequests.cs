@@ -35,6 +35,23 @@ public static class PortRequests
         return ports.DrainToImmutable();
     }
 
+    /// <summary>Returns the ports of a stored container.</summary>
+    internal static ImmutableArray<PublishedPort> Of(Records.ContainerRecord record) =>
+        [.. Of(record.Config, record.HostConfig).Select(port => port with { IsGuarded = record.GuardedPorts.Contains(KeyOf(port)) })];
+
+    internal static string KeyOf(PublishedPort port) => $"{port.ContainerPort}/{port.Protocol}";
+
+    /// <summary>Says that the host's firewall decides about the ports that other machines could reach, if it drops by default.</summary>
+    internal static IEnumerable<string> Notices(ImmutableArray<PublishedPort> ports, Model.NodeFirewall? firewall)
+    {
+        var outer = ports
+            .Where(port => port.HostAddress is null || !IPAddress.IsLoopback(port.HostAddress))
+            .Select(port => $"{(port is { HostPort: > 0, LastHostPort: 0 } ? port.HostPort : "PORT")}/{port.Protocol}")
+            .Distinct()
+            .ToList();
+        return firewall is null || outer.Count == 0 ? [] : [firewall.Notice("the host", outer)];
+    }
+
     public static (int Port, string Protocol) Parse(string key)
     {
         var parts = key.Split('/', 2);

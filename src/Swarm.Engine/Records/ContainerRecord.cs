@@ -28,6 +28,13 @@ public sealed record ContainerRecord
     /// </summary>
     public IReadOnlyList<PrivateFile> PrivateFiles { get; init; } = [];
 
+    /// <summary>The container's ports, such as 80/tcp, that obey the host's firewall. Earlier versions had none.</summary>
+    public IReadOnlyList<string> GuardedPorts
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+
     /// <summary>Returns the first twelve digits of the id.</summary>
     public string ShortId() => Id[..12];
 }

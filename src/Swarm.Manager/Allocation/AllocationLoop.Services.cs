@@ -151,6 +151,7 @@ internal sealed partial class AllocationLoop
         {
             Spec = spec,
             Ports = ports,
+            GuardedPorts = GuardedPorts.After(service.Endpoint, ports),
             VirtualIps = addresses,
         };
     }

@@ -53,10 +53,13 @@ internal sealed partial class AllocationLoop
         }
         else if (AssignAttachments(task.Id, wanted, [], view, out problem) is { } attachments)
         {
+            // A task that keeps an earlier spec brings its own.
+            var hostPorts = task.Status.HostPorts.IsEmpty ? HostPorts.Of(service.Spec) : task.Status.HostPorts;
             batch.Update(
                 task with
                 {
                     Networks = attachments,
+                    GuardedPorts = GuardedPorts.After(service.Endpoint, hostPorts),
                     Status = task.Status with
                     {
                         State = TaskState.Pending,
@@ -64,9 +67,7 @@ internal sealed partial class AllocationLoop
                         Message = "pending task scheduling",
                         Error = "",
                         Obstacle = TaskObstacle.None,
-
-                        // A task that keeps an earlier spec brings its own.
-                        HostPorts = task.Status.HostPorts.IsEmpty ? HostPorts.Of(service.Spec) : task.Status.HostPorts,
+                        HostPorts = hostPorts,
                     },
                 }
             );

@@ -100,6 +100,14 @@ public sealed class ClusterControl(IObjectStore store, Func<string, string> newT
             cancellation
         );
 
+    /// <summary>Sets <see cref="Cluster.Encryption"/>.</summary>
+    internal Task SetEncryptionAsync(EncryptionPolicy policy, CancellationToken cancellation) =>
+        store.CommitAsync(
+            view => (new StoreTransaction().Update(Networks.Encryption.Set(ClusterOf(view), policy, view)), true),
+            nameTaken: null,
+            cancellation
+        );
+
     /// <summary>Returns the unlock key (SWMKEY-1-...), or an empty string if autolock is off.</summary>
     public async Task<string> UnlockKeyAsync(CancellationToken cancellation) =>
         ClusterOf(await store.ReadAsync(cancellation)).Lock?.Key ?? "";

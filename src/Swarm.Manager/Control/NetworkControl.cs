@@ -50,7 +50,7 @@ public sealed class NetworkControl(IObjectStore store, IdSource ids)
                     requested with
                     {
                         Id = ids.NextId(),
-                        Keys = KeyRotation.IsEncrypted(requested) ? KeyRotation.First(store.View.Now) : null,
+                        Keys = KeyRotation.IsEncrypted(requested, cluster) ? KeyRotation.First(store.View.Now) : null,
                     },
                     cluster,
                     view,

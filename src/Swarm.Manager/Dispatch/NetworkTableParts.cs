@@ -40,16 +40,25 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
         };
 
     /// <inheritdoc cref="NetworkTable.Keys"/>
-    internal NetworkKeys? Keys { get; set; } = network.Keys;
+    internal NetworkKeys? Keys { get; private set; } = network.Keys;
+
+    internal void UpdateKeys(StoreView view, NetworkKeys? keys)
+    {
+        var wasEncrypted = Keys is not null;
+        Keys = keys;
+        foreach (var nodeId in wasEncrypted == (keys is not null) ? [] : _peers.Keys)
+        {
+            UpdatePeer(view, nodeId);
+        }
+    }
 
     /// <summary>Returns the table if it differs from <paramref name="before"/>, otherwise <c>null</c>.</summary>
     internal NetworkTable? Changed(long index, NetworkTable? before)
     {
         DecideSilent();
 
-        // If the current number is the same, at most the start time was corrected. That is no reason to send the table
-        // again.
-        var keys = before?.Keys is { } held && held.Current == Keys?.Current ? held : Keys;
+        // A start time that was corrected is no reason to send the table again.
+        var keys = before?.Keys is { } held && Keys is not null && Codec.AreEqual(held, Keys with { Since = held.Since }) ? held : Keys;
         return
             before is not null
             && ReferenceEquals(before.Endpoints, _endpoints)
@@ -154,6 +163,7 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
                 Ports = clients is null ? ports : [],
                 LimitedPorts = clients is null ? [] : ports,
                 AllowedClients = clients ?? [],
+                GuardedPorts = clients is null ? [.. ports.Intersect(service.Endpoint.GuardedPorts)] : [],
                 OpenPorts = open,
                 Stack = Network.Ingress ? "" : StackName.Of(service.Spec.Annotations.Labels),
                 LocalFirst = Network.Ingress && service.Spec.Annotations.Labels.GetValueOrDefault(Routing) == LocalFirst,
@@ -266,7 +276,7 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
             node.Status.State == NodeState.Down
                 ? new NetworkPeer { Addresses = own, LostAt = node.Status.LostAt }
                 : new NetworkPeer { Addresses = own, ReturnedAt = node.Status.Since };
-        return Keys is null ? peer with { Address = AddressOf(node) } : peer with { SealedAddress = AddressOf(node) };
+        return Keys is null ? peer with { Address = node.Status.DataAddress } : peer with { SealedAddress = node.Status.DataAddress };
     }
 
     private void TrackTask(StoreView view, string nodeId, string taskId, bool isAttached)
@@ -288,9 +298,6 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
             UpdatePeer(view, nodeId);
         }
     }
-
-    internal static string AddressOf(Node node) =>
-        node.Status.DataPathAddress.Length > 0 ? node.Status.DataPathAddress : node.Status.Address;
 
     /// <summary>Sets a value but keeps the instances of equal values, and of tables without changes.</summary>
     private static ImmutableSortedDictionary<string, T> Set<T>(ImmutableSortedDictionary<string, T> table, string key, T value)

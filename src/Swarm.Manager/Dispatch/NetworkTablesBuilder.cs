@@ -67,7 +67,7 @@ internal sealed class NetworkTablesBuilder
                     Add(commit.View, network);
                     break;
                 case Network network when _networks.TryGetValue(network.Id, out var parts):
-                    parts.Keys = network.Keys;
+                    parts.UpdateKeys(commit.View, network.Keys);
                     break;
             }
         }

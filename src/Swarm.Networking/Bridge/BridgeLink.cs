@@ -17,15 +17,7 @@ internal sealed record BridgeLink(string Name, int Index, int Mtu, bool HasBridg
 
     /// <summary>Creates the bridge if it is missing and sets its addresses and options. Idempotent.</summary>
     /// <param name="mtu">Bytes; 0 takes the MTU of the default route's link.</param>
-    /// <param name="forwards">Enables forwarding on the host.</param>
-    public static BridgeLink Ensure(
-        NetworkNamespace host,
-        RouteSocket route,
-        NetworkRecord network,
-        BridgeSettings settings,
-        int mtu,
-        bool forwards
-    )
+    public static BridgeLink Ensure(NetworkNamespace host, RouteSocket route, NetworkRecord network, BridgeSettings settings, int mtu)
     {
         var name = settings.LinkName;
         var addresses = network
@@ -47,10 +39,6 @@ internal sealed record BridgeLink(string Name, int Index, int Mtu, bool HasBridg
                 Sysctl.Set($"net/ipv6/conf/{name}/disable_ipv6", "0");
                 Sysctl.Set($"net/ipv6/conf/{name}/accept_ra", "0");
                 Sysctl.Set($"net/ipv6/conf/{name}/accept_dad", "0");
-                if (forwards)
-                {
-                    Sysctl.Set("net/ipv6/conf/all/forwarding", "1");
-                }
             });
         }
 
@@ -64,11 +52,6 @@ internal sealed record BridgeLink(string Name, int Index, int Mtu, bool HasBridg
         route.SetUp(name);
         var hasBridgeNetfilter = host.Run(() =>
         {
-            if (forwards)
-            {
-                Sysctl.Set("net/ipv4/ip_forward", "1");
-            }
-
             // Lets the host reach published ports at 127.0.0.1. The raw chain stops containers from using it the other
             // way.
             Sysctl.Set($"net/ipv4/conf/{name}/route_localnet", "1");

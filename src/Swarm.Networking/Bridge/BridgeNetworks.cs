@@ -51,6 +51,9 @@ public sealed class BridgeNetworks : IAsyncDisposable
     /// <summary>All of the cluster's networks that this node failed to create, with the reasons.</summary>
     public ImmutableDictionary<string, string> Failed => _stack.Pending.Failed;
 
+    /// <summary>The host's other firewalls.</summary>
+    internal Firewalls.OtherFirewalls OtherFirewalls => _stack.OtherFirewalls;
+
     /// <summary>
     /// Creates the bridges and their rules, and takes over containers of an earlier run whose namespaces still exist.
     /// Deletes what belongs to no network or container.
@@ -140,6 +143,30 @@ public sealed class BridgeNetworks : IAsyncDisposable
     /// <summary>Returns a line for each difference between the kernel's state and a network's table.</summary>
     public Task<ImmutableArray<string>> FaultsAsync(string networkId, CancellationToken cancellation) =>
         _loop.RunAsync(() => Task.FromResult(_stack.Check.Run(networkId)), cancellation);
+
+    /// <summary>Tries the encrypted data path, and returns the ids of the nodes whose datagrams do not arrive.</summary>
+    /// <param name="nodes">Has all nodes as its peers.</param>
+    /// <exception cref="NetworkFault">This node cannot encrypt its networks.</exception>
+    internal async Task<List<string>> TryEncryptionAsync(string nodeId, NetworkTable nodes, CancellationToken cancellation)
+    {
+        var links = _stack.OverlayLinks;
+        var trial = await _loop.RunAsync(() => Task.FromResult(links.BeginTrial(nodeId, nodes, Tables.Values)), cancellation);
+        try
+        {
+            return await trial.RunAsync(nodeId, nodes, cancellation);
+        }
+        finally
+        {
+            await _loop.RunAsync(
+                () =>
+                {
+                    links.TrimSealedPath();
+                    return Task.CompletedTask;
+                },
+                CancellationToken.None
+            );
+        }
+    }
 
     /// <summary>Returns the path of a container's namespace, whether or not it exists.</summary>
     public string NamespacePath(string containerId) => _stack.Sandboxes.NamespacePath(containerId);

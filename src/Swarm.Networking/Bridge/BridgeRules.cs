@@ -1,9 +1,9 @@
+using System.Globalization;
 using System.Net;
 using System.Text;
 using Swarm.Networking.Ipam;
 using Swarm.Networking.Networks;
 using Swarm.Networking.Nftables;
-using Swarm.Networking.Overlay;
 using Swarm.Networking.Ports;
 using static Swarm.Networking.Netlink.RouteConstants;
 
@@ -22,7 +22,9 @@ internal sealed class BridgeRules(string link, bool direct)
     private static readonly (string Map, string Address)[] Families = [("published", "ipv4_addr"), ("published6", "ipv6_addr")];
 
     /// <summary>Name of the table, without its family.</summary>
-    public string Name { get; } = "swarm_" + string.Concat(link.Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '_'));
+    public string Name { get; } = HostTables.NameOf("", link);
+
+    public TableId Id => new(FamilyInetTables, Name);
 
     private string Table => "inet " + Name;
 
@@ -37,11 +39,11 @@ internal sealed class BridgeRules(string link, bool direct)
                 .Append($"; add set {Table} {map}_routed {{ type {address} . inet_proto . inet_service; }}");
         }
 
-        Chain(text, "prerouting", "nat", "prerouting", "dstnat");
-        Chain(text, "output", "nat", "output", "-100");
-        Chain(text, "postrouting", "nat", "postrouting", "srcnat");
-        Chain(text, "forward", "filter", "forward", "filter");
-        Chain(text, "raw", "filter", "prerouting", "raw");
+        Chain(text, "prerouting", "nat", "prerouting", ChainOrder.TranslateDestination);
+        Chain(text, "output", "nat", "output", ChainOrder.TranslateDestination);
+        Chain(text, "postrouting", "nat", "postrouting", ChainOrder.TranslateSource);
+        Chain(text, "forward", "filter", "forward", PriorityFilter);
+        Chain(text, "raw", "filter", "prerouting", PriorityRaw);
         foreach (var chain in (ReadOnlySpan<string>)["prerouting", "output"])
         {
             Rule(text, chain, "fib daddr type local dnat ip to ip daddr . meta l4proto . th dport map @published_at");
@@ -78,7 +80,7 @@ internal sealed class BridgeRules(string link, bool direct)
     /// <summary>
     /// Deletes the table. It is added first, because deleting a table that does not exist is an error.
     /// </summary>
-    public string Delete() => $"add table {Table}; delete table {Table}";
+    private string Delete() => $"add table {Table}; delete table {Table}";
 
     public RuleBatch Change(IEnumerable<PortForward> withdrawn, IEnumerable<PortForward> published)
     {
@@ -120,7 +122,7 @@ internal sealed class BridgeRules(string link, bool direct)
     }
 
     /// <summary>
-    /// Filters new connections to containers. The host forwards for everyone, so other machines and other networks
+    /// Filters new connections to containers. Other machines and other networks
     /// could otherwise route to ports that are not published.
     /// </summary>
     private void Forward(StringBuilder text, LiveNetwork network)
@@ -204,18 +206,18 @@ internal sealed class BridgeRules(string link, bool direct)
         var (port, address, isRouted) = forward;
         if (isRouted)
         {
-            return new SetElement([.. address.GetAddressBytes(), .. IngressRules.Key(port.Protocol, port.ContainerPort)]);
+            return new SetElement([.. address.GetAddressBytes(), .. PortKey.Of(port.Protocol, port.ContainerPort)]);
         }
 
         var host = port.IsEverywhere ? [] : port.HostAddress!.GetAddressBytes();
         return new SetElement(
-            [.. host, .. IngressRules.Key(port.Protocol, port.HostPort)],
-            [.. address.GetAddressBytes(), .. IngressRules.PortWord(port.ContainerPort)]
+            [.. host, .. PortKey.Of(port.Protocol, port.HostPort)],
+            [.. address.GetAddressBytes(), .. PortKey.Word(port.ContainerPort)]
         );
     }
 
-    private void Chain(StringBuilder text, string name, string type, string hook, string priority) =>
-        text.Append($"; add chain {Table} {name} {{ type {type} hook {hook} priority {priority}; }}");
+    private void Chain(StringBuilder text, string name, string type, string hook, int priority) =>
+        text.Append(CultureInfo.InvariantCulture, $"; add chain {Table} {name} {{ type {type} hook {hook} priority {priority}; }}");
 
     private void Rule(StringBuilder text, string chain, string rule) => text.Append($"; add rule {Table} {chain} {rule}");
 }

@@ -69,6 +69,7 @@ internal sealed class ClusterNetworks(
 
         overlays.Restore();
         perNode.Restore();
+        ingress.Adopt();
         names.SetTables(tables.All.Values);
         NoteApplied();
     }
@@ -109,7 +110,7 @@ internal sealed class ClusterNetworks(
     public void Teardown()
     {
         ingress.Remove();
-        overlays.Leave();
+        overlays.Teardown();
         tables.Delete();
     }
 

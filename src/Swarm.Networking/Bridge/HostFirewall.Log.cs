@@ -6,7 +6,4 @@ internal sealed partial class HostFirewall
 {
     [LoggerMessage(7102, LogLevel.Warning, "Reloading all firewall rules of the bridges: {Reason}")]
     private static partial void LogReloading(ILogger logger, string reason);
-
-    [LoggerMessage(7113, LogLevel.Warning, "Another program removed firewall rules from table {Table}; restoring them")]
-    private static partial void LogRulesGone(ILogger logger, string table);
 }

@@ -18,6 +18,7 @@ internal sealed partial class HostFirewall(
     LiveNetworks networks,
     SandboxStore sandboxes,
     PortRoutes routes,
+    HostRules hostRules,
     OtherFirewalls others,
     ILogger logger
 ) : IDisposable
@@ -27,11 +28,6 @@ internal sealed partial class HostFirewall(
 
     /// <summary>Stays open between changes, because closing it can delay the next one (<see cref="NetlinkClosing"/>).</summary>
     private NetlinkSocket? _socket;
-
-    /// <summary>
-    /// Rules in the table after the last reload. Published ports are elements of its maps and do not count.
-    /// </summary>
-    private int _ruleCount;
 
     /// <summary>Changes published ports. Reloads the whole table if the kernel refuses, as it does when the table is gone.</summary>
     public async Task ChangeAsync(IReadOnlyCollection<PortForward> withdrawn, IReadOnlyCollection<PortForward> published)
@@ -63,10 +59,11 @@ internal sealed partial class HostFirewall(
             return;
         }
 
+        KeepGuards();
         var table = _rules.Whole([.. networks.Bridges], sandboxes.All.Values.SelectMany(routes.ForwardsOf));
         await NftOneShot.ApplyAsync(host, table + "\n", cancellation);
-        _ruleCount = table.Split("; add rule ").Length - 1;
-        await CheckAsync();
+        hostRules.Tables.NoteReplaced(_rules.Id, table.Split("; add rule ").Length - 1);
+        await others.AllowAsync(Links());
     }
 
     /// <summary>Lets the bridges and the link of the ingress network through the host's other firewalls.</summary>
@@ -74,28 +71,44 @@ internal sealed partial class HostFirewall(
     {
         if (options.ManagesFirewall)
         {
-            var links = networks.Bridges.Select(network => network.Link.Name).Append(Ingress.LinkOf(options.LinkName));
-            await others.AllowAsync([.. links.Order(StringComparer.Ordinal)]);
+            KeepGuards();
+            await others.AllowAsync(Links());
         }
     }
 
-    /// <summary>Reloads the table if another program removed rules from it.</summary>
+    /// <summary>Writes the tables again that another program has changed.</summary>
     public async Task RepairAsync()
     {
-        if (options.ManagesFirewall && RuleCount.Of(host, _rules.Name) != _ruleCount)
+        if (!options.ManagesFirewall)
         {
-            LogRulesGone(logger, _rules.Name);
-            options.Conditions.RaiseIncident(RuleCount.Removed);
+            return;
+        }
+
+        KeepGuards();
+        if (hostRules.Tables.IsDamaged(_rules.Id))
+        {
             await ReloadAsync(CancellationToken.None);
         }
     }
 
-    /// <summary>Deletes the table.</summary>
+    /// <summary>Deletes the tables.</summary>
     public async Task RemoveAsync()
     {
         await others.AllowAsync([]);
-        await NftOneShot.ApplyAsync(host, _rules.Delete(), CancellationToken.None);
+        hostRules.Tables.Delete(_rules.Id);
+        hostRules.Gate.Remove();
+        hostRules.Forwarding.Remove();
     }
 
     public void Dispose() => _sockets.Dispose();
+
+    /// <summary>The tables that close come before those that open.</summary>
+    private void KeepGuards()
+    {
+        hostRules.Forwarding.Follow(Links());
+        hostRules.Gate.Follow(Links());
+    }
+
+    private List<string> Links() =>
+        [.. networks.Bridges.Select(network => network.Link.Name).Append(Ingress.LinkOf(options.LinkName)).Order(StringComparer.Ordinal)];
 }

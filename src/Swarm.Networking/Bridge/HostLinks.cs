@@ -1,5 +1,6 @@
 using System.Net;
 using Swarm.Linux;
+using Swarm.Networking.Firewalls;
 using Swarm.Networking.Ipam;
 using Swarm.Networking.Netlink;
 using Swarm.Networking.Networks;
@@ -7,7 +8,7 @@ using Swarm.Networking.Networks;
 namespace Swarm.Networking.Bridge;
 
 /// <summary>Creates and deletes the links that this node's own networks have in the host's namespace.</summary>
-internal sealed class HostLinks(BridgeOptions options, NetworkNamespace host, RouteSocket route)
+internal sealed class HostLinks(BridgeOptions options, NetworkNamespace host, RouteSocket route, Forwarding forwarding)
 {
     /// <summary>Creates the network's bridge or macvlan parent if it is missing.</summary>
     /// <exception cref="NetworkFault">The kernel or the host lacks what the network needs.</exception>
@@ -27,8 +28,21 @@ internal sealed class HostLinks(BridgeOptions options, NetworkNamespace host, Ro
     /// <exception cref="NetworkFault">The kernel has no macvlan, or the parent does not accept such links.</exception>
     public void ProbeMacvlan(LiveNetwork network) => MacvlanParent.Probe(route, network.Link, network.Record);
 
-    public BridgeLink EnsureBridge(NetworkRecord record, BridgeSettings settings) =>
-        BridgeLink.Ensure(host, route, record, settings, settings.Mtu > 0 ? settings.Mtu : options.Mtu, options.Forwards);
+    public BridgeLink EnsureBridge(NetworkRecord record, BridgeSettings settings)
+    {
+        var link = BridgeLink.Ensure(host, route, record, settings, settings.Mtu > 0 ? settings.Mtu : options.Mtu);
+        if (options.Forwards)
+        {
+            forwarding.TurnOn(ipv6: false);
+        }
+
+        if (options.Forwards && record.EnableIPv6)
+        {
+            forwarding.TurnOn(ipv6: true);
+        }
+
+        return link;
+    }
 
     /// <summary>
     /// Returns whether the host has the network's link already. Such a link stays when the network is removed.
@@ -69,7 +83,7 @@ internal sealed class HostLinks(BridgeOptions options, NetworkNamespace host, Ro
                 options.Conditions.RaiseIncident(Model.Condition.Warning("bridge", link.Name, message, "tell it to leave this link alone"));
 
                 // A link that was down has also lost its IPv6 addresses.
-                BridgeLink.Ensure(host, route, network.Record, network.Settings, network.Link.Mtu, forwards: false);
+                BridgeLink.Ensure(host, route, network.Record, network.Settings, network.Link.Mtu);
             }
         }
     }
@@ -83,7 +97,7 @@ internal sealed class HostLinks(BridgeOptions options, NetworkNamespace host, Ro
             "IP forwarding is switched off, so containers and published ports are cut off from other machines",
             "sysctl -w net.ipv4.ip_forward=1, and remove the setting from /etc/sysctl.d"
         );
-        var isOff = isNeeded && options.Forwards && host.Run(() => Sysctl.Get("net/ipv4/ip_forward")) == "0";
+        var isOff = isNeeded && options.Forwards && forwarding.IsOff;
         options.Conditions.Replace(off.Topic, isOff ? [off] : []);
     }
 

@@ -7,21 +7,21 @@ using static Swarm.Networking.Netlink.RouteConstants;
 namespace Swarm.Networking.Bridge;
 
 /// <summary>
-/// Listens to the kernel's notifications about deleted links, routing rules and firewall rules in one namespace. We may have deleted
-/// them, or another program: a firewall that reloads flushes all tables. Uses one thread, which only waits.
+/// Listens to the kernel's notifications about deleted links and routing rules, and changed firewall rules, in one namespace. That may
+/// have been another program: a firewall that reloads flushes all tables. Uses one thread, which only waits.
 /// </summary>
 internal sealed class NetlinkMonitor : IDisposable
 {
     private readonly NetlinkSocket _links;
     private readonly NetlinkSocket _rules;
     private readonly AnonymousPipeServerStream _stop = new(PipeDirection.Out);
-    private readonly Action _onDeletion;
+    private readonly Action _onChange;
     private readonly Thread _thread;
 
-    /// <param name="onDeletion">Called on the monitor's thread after each deletion; must not block.</param>
-    public NetlinkMonitor(NetworkNamespace ns, Action onDeletion)
+    /// <param name="onChange">Called on the monitor's thread after each such change; must not block.</param>
+    public NetlinkMonitor(NetworkNamespace ns, Action onChange)
     {
-        _onDeletion = onDeletion;
+        _onChange = onChange;
         (_links, _rules) = ns.Run(() => (new NetlinkSocket(NetlinkRoute), new NetlinkSocket(NetlinkNetfilter)));
         _links.Subscribe(GroupLinks, GroupPolicies, GroupPolicies6);
         _rules.Subscribe(GroupRules);
@@ -61,13 +61,14 @@ internal sealed class NetlinkMonitor : IDisposable
                 }
 
                 var changes = (readable.Data == _links.Descriptor ? _links : _rules).ReadChanges();
-                if (changes is null || changes.Any(IsDeletion))
+                if (changes is null || changes.Any(MayHarm))
                 {
-                    _onDeletion();
+                    _onChange();
                 }
             }
         }
     }
 
-    private static bool IsDeletion(ushort type) => type is DeleteLink or DeletePolicy or DeleteTable or DeleteChain or DeleteRule;
+    private static bool MayHarm(ushort type) =>
+        type is DeleteLink or DeletePolicy or DeleteTable or DeleteChain or DeleteRule or NewChain or NewRule;
 }

@@ -5,6 +5,7 @@ using Swarm.Networking.Dns;
 using Swarm.Networking.Firewalls;
 using Swarm.Networking.Netlink;
 using Swarm.Networking.Networks;
+using Swarm.Networking.Nftables;
 using Swarm.Networking.Overlay;
 using Swarm.Networking.Overlay.Sealing;
 using Swarm.Networking.Ports;
@@ -25,14 +26,13 @@ internal sealed partial class NetworkStack : IAsyncDisposable
     private readonly ConnectionSweeper _connections;
     private readonly PortClaims _claims;
     private readonly SealedPath _sealedPath;
-    private readonly OverlayLinks _overlayLinks;
     private readonly OverlayNetworks _overlays;
     private readonly SandboxNames _names;
     private readonly SandboxServices _services;
     private readonly SandboxEndpoints _endpoints;
     private readonly HostLinks _links;
     private readonly HostFirewall _firewall;
-    private readonly OtherFirewalls _otherFirewalls;
+    private readonly HostTables _tables;
     private readonly ServiceIngress _ingress;
     private bool _needsRepair;
 
@@ -57,28 +57,34 @@ internal sealed partial class NetworkStack : IAsyncDisposable
         var tables = new ClusterTables(overlayFolder);
         var pending = new PendingNetworks(options.Conditions);
         _sealedPath = new SealedPath(host, overlayFolder, time, logging.CreateLogger<SealedPath>());
-        _overlayLinks = new OverlayLinks(_route, _sealedPath, overlayFolder);
+        OverlayLinks = new OverlayLinks(_route, _sealedPath, overlayFolder);
 
         Networks = new LiveNetworks();
         Sandboxes = new SandboxStore(options.RunFolder);
         var owners = new AddressOwners(tables, Sandboxes.HasAddress);
         _connections = new ConnectionSweeper(host, owners, options.Conditions, time, logging.CreateLogger<ConnectionSweeper>());
         var routes = new PortRoutes(options, Networks);
-        _otherFirewalls = new OtherFirewalls(host, options.LinkName, options.Conditions, time);
-        _firewall = new HostFirewall(options, host, Networks, Sandboxes, routes, _otherFirewalls, _logger);
-        _links = new HostLinks(options, host, _route);
+        _tables = new HostTables(host, options.Conditions, _logger);
+        OtherFirewalls = new OtherFirewalls(host, _tables, options.LinkName, options.Conditions, time);
+        var gate = new FirewallGate(_tables, new GateLink(host, _route, options.LinkName), OtherFirewalls, options.LinkName);
+        var dropsTransit = options.ManagesFirewall && !options.ForwardsForOthers;
+        var forwarding = new Forwarding(host, _route, _tables, options.LinkName, options.RunFolder, dropsTransit);
+        var hostRules = new HostRules(_tables, gate, forwarding);
+        _firewall = new HostFirewall(options, host, Networks, Sandboxes, routes, hostRules, OtherFirewalls, _logger);
+        _links = new HostLinks(options, host, _route, forwarding);
 
         var serviceRules = new Ingress(
             host,
             _route,
+            hostRules,
             _claims,
             _flows,
-            _overlayLinks,
+            OverlayLinks,
             options.LinkName,
             options.Conditions,
             logging.CreateLogger<Ingress>()
         );
-        var ingress = _ingress = new ServiceIngress(options, Networks, tables, _overlayLinks, serviceRules, _logger);
+        var ingress = _ingress = new ServiceIngress(options, Networks, tables, OverlayLinks, serviceRules, _logger);
         var planner = new NetworkPlanner(options, _links, time, random);
         var files = new NetworkFiles(options.StateFolder, options.SpareFolder);
         Local = new LocalNetworks(Networks, Sandboxes, planner, files, _links, _firewall, ingress, _logger);
@@ -88,18 +94,23 @@ internal sealed partial class NetworkStack : IAsyncDisposable
         var servers = new NameServers(names, host, time, new Random(random.Next()), logging.CreateLogger<NameServers>());
         _names = new SandboxNames(names, servers, options.Conditions);
         _services = new SandboxServices(Networks, Sandboxes, tables, options.Conditions, _logger);
-        _endpoints = new SandboxEndpoints(_route, Networks, Sandboxes, _overlayLinks, random);
+        _endpoints = new SandboxEndpoints(_route, Networks, Sandboxes, OverlayLinks, random);
         var gateway = new OverlayGateway(Networks, Sandboxes, tables, Local, _links);
-        var ports = new PortPublisher(Networks, Sandboxes, routes, _claims, _firewall, _flows);
+        var ports = new PortPublisher(Networks, Sandboxes, routes, _claims, _firewall, gate, _flows);
         Containers = new ContainerSandboxes(Networks, Sandboxes, _endpoints, gateway, ports, _services, _names, _logger);
 
-        _overlays = new OverlayNetworks(Networks, Sandboxes, _endpoints, tables, pending, _overlayLinks, requestRepair, _logger);
+        var members = options.ManagesFirewall ? new MemberFilter(_tables, options.LinkName) : null;
+        _overlays = new OverlayNetworks(Networks, Sandboxes, _endpoints, tables, pending, OverlayLinks, members, requestRepair, _logger);
         var perNode = new PerNodeNetworks(Networks, Local, tables, pending, _logger);
         var gone = new GoneEndpoints(Sandboxes, _connections, _flows);
         Cluster = new ClusterNetworks(tables, pending, _overlays, perNode, Containers, gateway, _services, ingress, gone, names);
         Pending = pending;
-        Check = new ClusterNetworkCheck(tables, pending, Sandboxes, _overlayLinks, _services);
+        Check = new ClusterNetworkCheck(tables, pending, Sandboxes, OverlayLinks, _services);
     }
+
+    public OtherFirewalls OtherFirewalls { get; }
+
+    public OverlayLinks OverlayLinks { get; }
 
     public LiveNetworks Networks { get; }
 
@@ -141,7 +152,7 @@ internal sealed partial class NetworkStack : IAsyncDisposable
 
         Sandboxes.DeleteStrayNamespaces();
         _endpoints.DeleteStrayLinks();
-        _overlayLinks.RemoveStrays();
+        OverlayLinks.RemoveStrays();
         await _firewall.ReloadAsync(cancellation);
         await Cluster.FinishRestoreAsync();
         _overlays.Watch();
@@ -194,8 +205,8 @@ internal sealed partial class NetworkStack : IAsyncDisposable
         await _flows.DisposeAsync();
         _firewall.Dispose();
         _claims.Dispose();
-        _otherFirewalls.Dispose();
-        _overlayLinks.Dispose();
+        _tables.Dispose();
+        OverlayLinks.Dispose();
         _sealedPath.Dispose();
         _route.Dispose();
     }

@@ -9,6 +9,7 @@ namespace Swarm.Networking.Bridge;
 /// <summary>
 /// Creates, repairs and removes overlay networks on this node, and watches the namespace that their links are in.
 /// </summary>
+/// <param name="members">`null` if the options leave the firewall to the user.</param>
 /// <param name="requestRepair">Called from any thread when a link of the overlays was deleted; must not block.</param>
 internal sealed partial class OverlayNetworks(
     LiveNetworks networks,
@@ -17,6 +18,7 @@ internal sealed partial class OverlayNetworks(
     ClusterTables tables,
     PendingNetworks pending,
     OverlayLinks links,
+    MemberFilter? members,
     Action requestRepair,
     ILogger logger
 ) : IDisposable
@@ -28,6 +30,7 @@ internal sealed partial class OverlayNetworks(
     public List<NetworkFault> CreatePending()
     {
         pending.Retain(tables.All.Keys);
+        members?.Follow(tables.All.Values);
         var faults = new List<NetworkFault>();
         foreach (var table in pending.Ids.Select(id => tables.All[id]).Where(table => !table.Network.IsNodeLocal))
         {
@@ -97,6 +100,7 @@ internal sealed partial class OverlayNetworks(
     /// <returns>Whether the ingress network was one of them.</returns>
     public bool Repair()
     {
+        members?.Repair();
         var broken = tables.All.Values.Where(IsBroken).ToList();
         foreach (var table in broken)
         {
@@ -128,6 +132,13 @@ internal sealed partial class OverlayNetworks(
         links.Leave();
     }
 
+    /// <summary>Like <see cref="Leave"/>, for a node that still has tables.</summary>
+    public void Teardown()
+    {
+        Leave();
+        members?.Follow([]);
+    }
+
     public void Dispose() => StopWatching();
 
     private void StopWatching()
@@ -143,7 +154,7 @@ internal sealed partial class OverlayNetworks(
         var before = links.Find(table.Network.Id);
         var link = links.Put(tables.NodeId, table);
         Add(table, link);
-        if (before?.Index == link.Index)
+        if (before == link)
         {
             return;
         }

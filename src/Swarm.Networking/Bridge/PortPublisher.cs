@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Swarm.Networking.Firewalls;
 using Swarm.Networking.Ports;
 using Swarm.Networking.Sandboxes;
 
@@ -14,6 +15,7 @@ internal sealed class PortPublisher(
     PortRoutes routes,
     PortClaims claims,
     HostFirewall firewall,
+    FirewallGate gate,
     FlowSweeper flows
 )
 {
@@ -55,7 +57,11 @@ internal sealed class PortPublisher(
 
     /// <summary>Claims the ports that a running container has published since an earlier run.</summary>
     /// <exception cref="NetworkFault">A port is taken.</exception>
-    public void Reclaim(ContainerSandbox sandbox) => claims.Claim(sandbox.ContainerId, routes.AddressesOf(sandbox), null, sandbox.Ports);
+    public void Reclaim(ContainerSandbox sandbox)
+    {
+        gate.Add(sandbox.ContainerId, Guarded(routes.ForwardsOf(sandbox)));
+        claims.Claim(sandbox.ContainerId, routes.AddressesOf(sandbox), null, sandbox.Ports);
+    }
 
     public void Release(string containerId) => claims.Release(containerId);
 
@@ -67,10 +73,19 @@ internal sealed class PortPublisher(
         var current = now is null ? [] : routes.ForwardsOf(now);
         var withdrawn = old.Except(current).ToList();
         var published = current.Except(old).ToList();
+        var owner = (now ?? before)!.ContainerId;
+        gate.Add(owner, Guarded(published));
         await firewall.ChangeAsync(withdrawn, published);
+        gate.Set(owner, Guarded(current));
         flows.QueueWithdrawn(withdrawn);
         flows.QueuePublished(published);
     }
+
+    private static IEnumerable<GuardedPort> Guarded(List<PortForward> forwards) =>
+        from forward in forwards
+        let port = forward.Port
+        where port.IsGuarded && !forward.IsRouted
+        select new GuardedPort(port.Protocol, port.HostPort, port.IsIPv6, port.IsEverywhere ? null : port.HostAddress);
 
     /// <summary>
     /// Returns whether the same ports are requested and can be reached by the same families as before.

@@ -142,6 +142,15 @@ internal sealed class SandboxEndpoints(
             SandboxLinks.SetPortOptions(network, endpoint);
         }
 
+        // The MTU of an overlay network changes with its encryption. Open TCP connections follow that of their link.
+        if (network.Record.IsOverlay && link.Mtu != network.Link.Mtu && sandboxes.HasNamespace(endpoint.ContainerId))
+        {
+            using var ns = NetworkNamespace.Open(sandboxes.NamespacePath(endpoint.ContainerId));
+            using var inside = RouteSocket.In(ns);
+            inside.SetMtu(endpoint.LinkName, network.Link.Mtu);
+            network.Route.SetMtu(link.Name, network.Link.Mtu);
+        }
+
         AddToOverlay(network, endpoint);
         return true;
     }

@@ -58,6 +58,8 @@ internal sealed partial class SandboxServices(
         {
             UpdateReturnPaths(change, OnFailure);
             outdated.UnionWith(WithOtherPorts(change.Now));
+            var becomesEncrypted = change is { Before.Keys: null, Now.Keys: not null };
+            outdated.UnionWith(becomesEncrypted ? sandboxes.On(change.Now.Network.Id).Select(sandbox => sandbox.ContainerId) : []);
         }
 
         foreach (var id in outdated)

@@ -50,6 +50,15 @@ internal sealed partial class ServiceIngress(
         }
     }
 
+    /// <inheritdoc cref="Ingress.Adopt"/>
+    public void Adopt()
+    {
+        if (tables.Ingress is { } table)
+        {
+            ingress.Adopt(tables.NodeId, table);
+        }
+    }
+
     /// <summary>Publishes the ports that failed or were taken, and keeps the routing rules in front of those of other programs.</summary>
     public void Check()
     {

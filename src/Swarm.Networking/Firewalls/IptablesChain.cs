@@ -1,3 +1,5 @@
+using Swarm.Model;
+
 namespace Swarm.Networking.Firewalls;
 
 /// <summary>
@@ -16,13 +18,19 @@ internal sealed class IptablesChain(FirewallTool tool, string bridge)
 
     /// <summary>Writes the chain if FORWARD drops packets. Removes it if there are no links.</summary>
     /// <param name="program">The variant of iptables, such as ip6tables-nft.</param>
-    public async Task AllowAsync(string program, IReadOnlyList<string> links)
+    /// <returns>The firewall, if it drops incoming connections by default.</returns>
+    public async Task<NodeFirewall?> AllowAsync(string program, IReadOnlyList<string> links)
     {
         var listed = (await tool.RunAsync(program, ["--wait", "--list-rules"])).Split('\n');
         if (Changes(listed, links) is { Count: > 0 } changes)
         {
             await tool.RunAsync(program + "-restore", ["--wait", "--noflush"], $"*filter\n{string.Join('\n', changes)}\nCOMMIT\n");
         }
+
+        var dropsInput = listed.Contains("-P INPUT DROP") || Array.Exists(listed, DropsAllInput);
+        var isUfw = Array.Exists(listed, rule => rule.EndsWith("-user-input", StringComparison.Ordinal));
+        var plain = program.StartsWith("ip6", StringComparison.Ordinal) ? FirewallKind.Ip6tables : FirewallKind.Iptables;
+        return dropsInput ? new NodeFirewall { Kind = isUfw ? FirewallKind.Ufw : plain } : null;
     }
 
     private List<string> Changes(string[] listed, IReadOnlyList<string> links)
@@ -53,6 +61,8 @@ internal sealed class IptablesChain(FirewallTool tool, string bridge)
         string[] hook = hasJump ? [] : [$"-I FORWARD {position} -j {_chain}"];
         return [$":{_chain} - [0:0]", .. wanted, .. hook];
     }
+
+    private static bool DropsAllInput(string rule) => rule.StartsWith("-A INPUT -j ", StringComparison.Ordinal) && Drops(rule);
 
     private static bool Drops(string rule) =>
         rule.Contains(" -j DROP", StringComparison.Ordinal) || rule.Contains(" -j REJECT", StringComparison.Ordinal);

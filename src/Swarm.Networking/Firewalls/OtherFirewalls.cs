@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using Swarm.Linux;
 using Swarm.Model;
-using Swarm.Networking.Netlink;
+using Swarm.Networking.Nftables;
 using static Swarm.Networking.Netlink.RouteConstants;
 
 namespace Swarm.Networking.Firewalls;
@@ -11,42 +11,42 @@ namespace Swarm.Networking.Firewalls;
 /// it for them. Runs no program on a host without such a firewall. Owned by one loop.
 /// </summary>
 /// <param name="bridge">The default bridge, which tells the daemons of a namespace apart.</param>
-internal sealed class OtherFirewalls(NetworkNamespace host, string bridge, ConditionBoard conditions, TimeProvider time) : IDisposable
+internal sealed class OtherFirewalls(NetworkNamespace host, HostTables tables, string bridge, ConditionBoard conditions, TimeProvider time)
 {
     private const string Topic = "other firewall";
 
-    /// <summary>NFT_MSG_GETTABLE and NFT_MSG_GETGEN. The first attributes of their answers are the name and the generation.</summary>
-    private const ushort GetTable = (RulesSubsystem << 8) | 1,
-        GetGeneration = (RulesSubsystem << 8) | 16,
-        FirstAttribute = 1;
-
-    private readonly NetlinkSocket _netlink = host.Run(() => new NetlinkSocket(NetlinkNetfilter));
     private readonly IptablesChain _iptables = new(new FirewallTool(host, time), bridge);
     private readonly FirewalldZone _firewalld = new(new FirewallTool(host, time));
 
     /// <summary>The generation of nftables and the links at the last success.</summary>
     private string _done = "";
 
-    private sealed record Table(byte Family, string Name);
+    /// <summary>The firewall that drops incoming connections by default, or <c>null</c>. Any thread may read it.</summary>
+    public NodeFirewall? Incoming { get; private set; }
+
+    /// <summary>Is raised when <see cref="Incoming"/> has changed. A handler must not block.</summary>
+    public event Action? IncomingChanged;
+
+    /// <summary>Returns whether another program has a place for rules about incoming packets, whatever they say.</summary>
+    public bool FilterInput() => tables.OthersInputChains().Count > 0 || host.Run(LegacyPrograms).Count > 0;
 
     /// <summary>Allows these links, and no longer the earlier ones. A failure becomes a condition, and the next call tries again.</summary>
     public async Task AllowAsync(IReadOnlyList<string> links)
     {
         var legacy = host.Run(LegacyPrograms);
-        var request = new NetlinkRequest(GetGeneration, 0, NetfilterHeaderBytes);
-        var state = $"{_netlink.Get(request, "read the generation of nftables", ReadGeneration)} {string.Join(' ', links)}";
+        var state = $"{tables.Generation()} {string.Join(' ', links)}";
         if (state == _done && legacy.Count == 0)
         {
             return;
         }
 
-        var tables = _netlink.Dump(() => new NetlinkRequest(GetTable, FlagDump, NetfilterHeaderBytes), "list tables", ReadTable);
         List<Condition> failures = [];
-        foreach (var program in tables.Select(ProgramOf).OfType<string>().Concat(legacy))
+        List<NodeFirewall?> found = [];
+        foreach (var program in tables.All().Select(ProgramOf).OfType<string>().Concat(legacy))
         {
             try
             {
-                await (program == "firewalld" ? _firewalld.AllowAsync(links) : _iptables.AllowAsync(program, links));
+                found.Add(await AllowInAsync(program, links));
             }
             catch (IOException error)
             {
@@ -58,11 +58,43 @@ internal sealed class OtherFirewalls(NetworkNamespace host, string bridge, Condi
 
         conditions.Replace(Topic, failures);
         _done = failures.Count == 0 ? state : "";
+        var chains = tables.OthersInputChains().Where(chain => chain.DropsByPolicy).Select(FirewallOf);
+        NoteIncoming(found.OfType<NodeFirewall>().Concat(chains).FirstOrDefault());
     }
 
-    public void Dispose() => _netlink.Dispose();
+    /// <returns>The firewall, if it drops incoming connections by default.</returns>
+    private async Task<NodeFirewall?> AllowInAsync(string program, IReadOnlyList<string> links)
+    {
+        if (program != "firewalld")
+        {
+            return await _iptables.AllowAsync(program, links);
+        }
 
-    private static string? ProgramOf(Table table) =>
+        await _firewalld.AllowAsync(links);
+        return new NodeFirewall { Kind = FirewallKind.Firewalld };
+    }
+
+    private void NoteIncoming(NodeFirewall? now)
+    {
+        if (now != Incoming)
+        {
+            Incoming = now;
+            IncomingChanged?.Invoke();
+        }
+    }
+
+    private static NodeFirewall FirewallOf(InputChain chain)
+    {
+        var family = chain.Table.Family switch
+        {
+            FamilyInet => "ip",
+            FamilyInet6 => "ip6",
+            _ => "inet",
+        };
+        return new NodeFirewall { Kind = FirewallKind.Nftables, Chain = $"{family} {chain.Table.Name} {chain.Name}" };
+    }
+
+    private static string? ProgramOf(TableId table) =>
         table switch
         {
             (FamilyInet, "filter") => "iptables-nft",
@@ -90,23 +122,5 @@ internal sealed class OtherFirewalls(NetworkNamespace host, string bridge, Condi
         {
             return false; // in a lab without root, the file can belong to the machine's root
         }
-    }
-
-    private static string? ReadGeneration(ReadOnlySpan<byte> payload) => Convert.ToHexString(First(payload).Value);
-
-    private static Table? ReadTable(ReadOnlySpan<byte> payload) => new(payload[0], First(payload).Text);
-
-    private static NetlinkAttributes First(ReadOnlySpan<byte> payload)
-    {
-        var attributes = new NetlinkAttributes(payload[NetfilterHeaderBytes..]);
-        while (attributes.Next())
-        {
-            if (attributes.Type == FirstAttribute)
-            {
-                return attributes;
-            }
-        }
-
-        throw new IOException("an answer of nftables lacks its first attribute");
     }
 }

@@ -171,7 +171,6 @@ internal static class RouteConstants
         MetaFamily = 15,
         TrackState = 0,
         TrackMark = 3,
-        TrackProtocol = 10,
         TrackDestinationPort = 12,
         TrackZone = 17,
         TrackStateRelated = 4,
@@ -204,6 +203,18 @@ internal static class RouteConstants
         HookForward = 2,
         HookPostRouting = 4,
         PriorityNatSource = 100;
+
+    // nf_tables.h: the listings of the host's tables, and the rules that live beside its firewall
+    public const ushort GetTable = (RulesSubsystem << 8) | 1,
+        GetChain = (RulesSubsystem << 8) | 4,
+        GetGeneration = (RulesSubsystem << 8) | 16;
+    public const ushort TableHandle = 4,
+        RuleHandle = 3,
+        GenerationId = 1,
+        CopyAddress = 1;
+    public const int MetaPriority = 2,
+        MetaInputKind = 26,
+        TrackStateEstablished = 2;
 
     // rtnetlink(7), linux/rtnetlink.h
     public const ushort NewLink = 16,

@@ -93,6 +93,7 @@ public sealed partial class RouteSocket
         request.Fixed[1] = (byte)prefixLength;
         // Addresses are unique, so duplicate address detection is not needed.
         request.Fixed[2] = address.AddressFamily == AddressFamily.InterNetworkV6 ? AddressNoDetection : (byte)0;
+        request.Fixed[3] = IPAddress.IsLoopback(address) ? RouteScopeHost : RouteScopeUniverse;
         MemoryMarshal.Write(request.Fixed[4..], linkIndex);
         var bytes = address.GetAddressBytes();
         return request.Add(AddressLocal, bytes).Add(AddressAddress, bytes);

@@ -16,6 +16,8 @@ internal sealed class RuleBatch(byte family, string table)
 
     private readonly List<NetlinkRequest> _messages = [];
 
+    public TableId Table => new(family, table);
+
     public bool IsEmpty => _messages.Count == 0;
 
     /// <summary>Number of rules that the batch adds.</summary>

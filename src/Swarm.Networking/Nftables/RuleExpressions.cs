@@ -28,7 +28,10 @@ internal sealed class RuleExpressions(NetlinkRequest rule)
     public RuleExpressions IsFromLink(string link) => Meta(MetaInputName).Is(LinkName(link));
 
     /// <summary>Matches packets that leave through a link.</summary>
-    public RuleExpressions IsToLink(string link) => Meta(MetaOutputName).Is(LinkName(link));
+    public RuleExpressions IsToLink(string link, bool not = false) => Meta(MetaOutputName).Is(LinkName(link), not);
+
+    /// <summary>Matches packets that arrived through a kind of link, such as bridge.</summary>
+    public RuleExpressions IsFromKind(string kind) => Meta(MetaInputKind).Is(LinkName(kind));
 
     /// <param name="offset">Offset of an address in the packet's header.</param>
     public RuleExpressions IsInSubnet(int offset, IPNetwork subnet, bool not = false)
@@ -46,15 +49,26 @@ internal sealed class RuleExpressions(NetlinkRequest rule)
             .Is(BitConverter.GetBytes(RouteTypeLocal));
 
     /// <summary>Matches the first packet of a connection.</summary>
-    public RuleExpressions IsNew() => Track(TrackState).And(BitConverter.GetBytes(TrackStateNew)).Is(new byte[sizeof(int)], not: true);
+    public RuleExpressions IsNew() => HasBit(TrackState, TrackStateNew);
 
     /// <summary>Matches ICMP errors about a connection.</summary>
-    public RuleExpressions IsRelated() =>
-        Track(TrackState).And(BitConverter.GetBytes(TrackStateRelated)).Is(new byte[sizeof(int)], not: true);
+    public RuleExpressions IsRelated() => HasBit(TrackState, TrackStateRelated);
 
-    /// <summary>Loads the protocol of the connection and the port that its client has called, as two words.</summary>
+    /// <summary>Matches the packets of a connection that has been answered, and errors about one.</summary>
+    public RuleExpressions IsKnown() => HasBit(TrackState, TrackStateEstablished | TrackStateRelated);
+
+    /// <summary>Matches connections whose destination has been changed.</summary>
+    public RuleExpressions IsTranslated(bool not = false) => HasBit(TrackStatus, TrackStatusTranslated, not);
+
+    /// <summary>Matches the packets of a connection's client.</summary>
+    public RuleExpressions IsFromClient(bool not = false) => Track(TrackOwnDirection).Is([0], not);
+
+    /// <summary>
+    /// Loads the protocol and the port that the client has called, as two words. nft 1.0.6 can read such a rule again only if it has
+    /// matched one protocol before.
+    /// </summary>
     public RuleExpressions TrackCalledPort(int register) =>
-        Add("ct", () => rule.AddBigEndian(TrackDestination, register).AddBigEndian(TrackKey, TrackProtocol))
+        Meta(MetaProtocol, register)
             .Add("ct", () =>
                 rule.AddBigEndian(TrackDestination, register + 1).AddBigEndian(TrackKey, TrackDestinationPort).Add(TrackDirection, [0])
             );
@@ -64,7 +78,23 @@ internal sealed class RuleExpressions(NetlinkRequest rule)
         Add("meta", () => rule.AddBigEndian(MetaRegister, register).AddBigEndian(MetaKey, key));
 
     /// <summary>Sets the packet's mark to the first register.</summary>
-    public RuleExpressions SetMark() => Add("meta", () => rule.AddBigEndian(MetaKey, MetaMark).AddBigEndian(MetaSource, First));
+    public RuleExpressions SetMark() => SetMeta(MetaMark);
+
+    /// <summary>Sets metadata of the packet to the first register.</summary>
+    public RuleExpressions SetMeta(int key) => Add("meta", () => rule.AddBigEndian(MetaKey, key).AddBigEndian(MetaSource, First));
+
+    /// <summary>Sends an unchanged copy of the packet along the route to an address.</summary>
+    public RuleExpressions SendCopyVia(IPAddress nextHop) =>
+        Immediate(nextHop.GetAddressBytes()).Add("dup", () => rule.AddBigEndian(CopyAddress, First));
+
+    /// <summary>Matches TCP packets that open a connection.</summary>
+    public RuleExpressions IsSyn(bool not = false)
+    {
+        const byte tcp = 6,
+            flagsOffset = 13,
+            syn = 2;
+        return IsProtocol(tcp).Load(TransportHeader, flagsOffset, 1).And([syn]).Is([0], !not);
+    }
 
     /// <summary>Loads bytes of a header into a register.</summary>
     public RuleExpressions Load(int header, int offset, int length, int register = First) =>
@@ -144,15 +174,9 @@ internal sealed class RuleExpressions(NetlinkRequest rule)
     /// <summary>Lowers the maximum segment size that a TCP SYN announces (RFC 9293, 3.7.1), and matches only such packets.</summary>
     public RuleExpressions LimitSegmentSize(int bytes)
     {
-        const byte tcp = 6,
-            flagsOffset = 13,
-            syn = 2,
-            segmentSize = 2,
+        const byte segmentSize = 2,
             valueOffset = 2;
-        return IsProtocol(tcp)
-            .Load(TransportHeader, flagsOffset, 1)
-            .And([syn])
-            .Is([0], not: true)
+        return IsSyn()
             .Immediate([(byte)(bytes >> 8), (byte)bytes])
             .Add("exthdr", () =>
                 rule.AddBigEndian(OptionSource, First)
@@ -198,6 +222,9 @@ internal sealed class RuleExpressions(NetlinkRequest rule)
     /// </summary>
     public RuleExpressions SetZoneOfOriginalDirection() =>
         Add("ct", () => rule.AddBigEndian(TrackKey, TrackZone).Add(TrackDirection, [0]).AddBigEndian(TrackSource, First));
+
+    private RuleExpressions HasBit(int key, int bits, bool not = false) =>
+        Track(key).And(BitConverter.GetBytes(bits)).Is(new byte[sizeof(int)], !not);
 
     private static byte[] LinkName(string link)
     {

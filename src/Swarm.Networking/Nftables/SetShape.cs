@@ -26,6 +26,7 @@ internal readonly record struct SetShape(int KeyType, int KeyBytes, SetValue Val
         Protocol = 12,
         Port = 13,
         Mark = 19,
+        Priority = 23,
         VerdictType = unchecked((int)0xffffff00);
 
     /// <summary>Combines the types of a key with two parts. Each has six bits.</summary>

@@ -3,9 +3,9 @@ using System.Net.NetworkInformation;
 using Microsoft.Extensions.Logging;
 using Swarm.Linux;
 using Swarm.Model;
+using Swarm.Networking.Firewalls;
 using Swarm.Networking.Ipam;
 using Swarm.Networking.Netlink;
-using Swarm.Networking.Nftables;
 using Swarm.Networking.Ports;
 using Targets = System.Collections.Generic.Dictionary<Swarm.Networking.Overlay.IngressPort, Swarm.Networking.Overlay.IngressTarget>;
 
@@ -19,6 +19,7 @@ namespace Swarm.Networking.Overlay;
 internal sealed partial class Ingress(
     NetworkNamespace host,
     RouteSocket route,
+    HostRules hostRules,
     PortClaims claims,
     FlowSweeper flows,
     OverlayLinks overlays,
@@ -27,6 +28,8 @@ internal sealed partial class Ingress(
     ILogger logger
 )
 {
+    private const string GateOwner = "services";
+
     private static readonly Condition RoutesRemoved = Condition.Warning(
         "routes",
         "",
@@ -77,6 +80,13 @@ internal sealed partial class Ingress(
             CreateLink(overlay, own);
             _applied = null;
         }
+        else if (route.FindLink(_link)!.Mtu != overlay.Tunnel.Mtu)
+        {
+            // A new link would end the connections of the proxy and of this node's own clients.
+            route.SetMtu(_link, overlay.Tunnel.Mtu);
+            overlays.Route.SetMtu(_link, overlay.Tunnel.Mtu);
+            _applied = null;
+        }
 
         _local = (table.Network.Id, MacAddresses.Of(own[0]));
         overlays.AddLocal(table.Network.Id, MacAddresses.Of(own[0]), overlays.Route.FindLink(_link)!.Index);
@@ -118,12 +128,13 @@ internal sealed partial class Ingress(
     /// </summary>
     public void Remove()
     {
-        if (_applied is null && route.FindLink(_link) is null && RuleCount.Of(host, _rules.Name) == 0)
+        if (_applied is null && route.FindLink(_link) is null && !hostRules.Tables.Exists(_rules.Table))
         {
             return;
         }
 
-        host.Run(() => _rules.Delete().Apply("withdraw published ports"));
+        hostRules.Tables.Delete(_rules.Table);
+        hostRules.Gate.Set(GateOwner, []);
         Release(_claimed.ToList());
         _refused.Clear();
         conditions.Replace("ports", []);
@@ -131,6 +142,10 @@ internal sealed partial class Ingress(
         DeleteLink();
         _applied = null;
     }
+
+    /// <summary>Tells the gate the ports of an earlier run, which are still published.</summary>
+    public void Adopt(string nodeId, NetworkTable table) =>
+        hostRules.Gate.Add(GateOwner, IngressPorts.Guarded(IngressPorts.Of(nodeId, table, table.Services.Keys)));
 
     /// <summary>Restores rules that another program removed.</summary>
     /// <returns>True if the veth is missing. Only <see cref="Apply"/> creates it again.</returns>
@@ -141,10 +156,8 @@ internal sealed partial class Ingress(
             return false;
         }
 
-        if (RuleCount.Of(host, _rules.Name) != _rules.Count)
+        if (hostRules.Tables.IsDamaged(_rules.Table))
         {
-            LogRepairing(logger, _rules.Name);
-            conditions.RaiseIncident(RuleCount.Removed);
             Reload(_applied);
         }
 
@@ -183,7 +196,6 @@ internal sealed partial class Ingress(
     private bool IsLinkComplete(OverlayLink overlay, IReadOnlyList<IPAddress> own) =>
         route.FindLink(_link) is { IsUp: true } outer
         && outer.Mac.Equals(MacAddresses.Of(own[0]))
-        && outer.Mtu == overlay.Tunnel.Mtu
         && overlays.Route.FindLink(_link)?.MasterIndex == overlay.Index
         && route
             .Addresses()
@@ -210,18 +222,17 @@ internal sealed partial class Ingress(
         {
             Sysctl.Set($"net/ipv4/conf/{_link}/route_localnet", "1");
             Sysctl.Set($"net/ipv4/conf/{_link}/src_valid_mark", "1");
-            Sysctl.Set("net/ipv4/ip_forward", "1");
             if (own.Any(address => address.IsIPv6()))
             {
                 Sysctl.Set($"net/ipv6/conf/{_link}/disable_ipv6", "0");
                 Sysctl.Set($"net/ipv6/conf/{_link}/accept_ra", "0");
                 Sysctl.Set($"net/ipv6/conf/{_link}/accept_dad", "0");
-                Sysctl.Set("net/ipv6/conf/all/forwarding", "1");
             }
         });
         route.SetUp(_link);
         foreach (var address in own)
         {
+            hostRules.Forwarding.TurnOn(address.IsIPv6());
             route.AddAddress(_link, address, IpAddresses.Bits(address.AddressFamily)); // a full prefix adds no route to the host
         }
     }
@@ -309,7 +320,9 @@ internal sealed partial class Ingress(
             now.Ports[port] = target;
         }
 
-        if (before is null || !before.LocalSubnets.SequenceEqual(now.LocalSubnets) || IngressRules.DifferInLimits(replaced, ports))
+        hostRules.Gate.Add(GateOwner, IngressPorts.Guarded(ports));
+        var hasOtherLimits = IngressRules.DifferInLimits(replaced, ports);
+        if (before is null || !before.LocalSubnets.SequenceEqual(now.LocalSubnets) || hasOtherLimits)
         {
             Reload(now);
         }
@@ -317,7 +330,7 @@ internal sealed partial class Ingress(
         {
             try
             {
-                host.Run(() => change.Apply("change published ports"));
+                hostRules.Tables.Change(change, "change published ports");
             }
             catch (NetlinkException error)
             {
@@ -327,24 +340,21 @@ internal sealed partial class Ingress(
         }
 
         _applied = now;
-        flows.QueuePublished([
-            .. ports
-                .Where(pair => replaced.GetValueOrDefault(pair.Key) is not { Backends.Length: > 0 })
-                .SelectMany(pair =>
-                    pair.Value.Backends.Select(backend => new PortForward(
-                        new PortMapping(pair.Key.Protocol, pair.Value.Port, null, pair.Key.Number),
-                        backend
-                    ))
-                ),
-        ]);
+        hostRules.Gate.Set(GateOwner, IngressPorts.Guarded(now.Ports));
+        flows.QueuePublished(
+            IngressPorts.Forwards(ports.Where(pair => replaced.GetValueOrDefault(pair.Key) is not { Backends.Length: > 0 }))
+        );
+        foreach (var (port, target) in ports.Where(pair => hasOtherLimits && pair.Value.Clients is not null))
+        {
+            flows.QueueRefused(port.Protocol, port.Number, target.AllowedClients);
+        }
     }
 
-    private void Reload(State now) =>
-        host.Run(() =>
-        {
-            _rules.Whole(now.Ports, now.Link.Tunnel.Mtu, now.LocalSubnets).Apply("write the rules of published ports");
-            HalfClosed.KeepLonger();
-        });
+    private void Reload(State now)
+    {
+        hostRules.Tables.Replace(_rules.Whole(now.Ports, now.Link.Tunnel.Mtu, now.LocalSubnets), "write the rules of published ports");
+        host.Run(HalfClosed.KeepLonger);
+    }
 
     private TableRoute RouteTo(IPAddress address, int index) =>
         new(_rules.RoutingTable, new IPNetwork(address, IpAddresses.Bits(address.AddressFamily)), null, index);
@@ -361,9 +371,6 @@ internal sealed partial class Ingress(
 
     [LoggerMessage(7121, LogLevel.Warning, "Service port {Port}/{Protocol} is not published on this node: {Reason}")]
     private static partial void LogPortTaken(ILogger logger, int port, string protocol, string reason);
-
-    [LoggerMessage(7122, LogLevel.Warning, "Another program removed firewall rules from table {Table}; restoring them")]
-    private static partial void LogRepairing(ILogger logger, string table);
 
     [LoggerMessage(7123, LogLevel.Warning, "Reloading all firewall rules of published service ports: {Reason}")]
     private static partial void LogReloading(ILogger logger, string reason);

@@ -10,10 +10,9 @@ namespace Swarm.Networking.Overlay;
 /// <param name="mark">Mark of the packets to backends. It changes only the bits of <paramref name="mask"/>.</param>
 internal sealed class IngressChains(RuleBatch batch, string link, int mark, int mask)
 {
-    private const int DestinationPort = 2; // offset in the headers of TCP, UDP and SCTP
     private const int Port = RuleExpressions.FirstWord;
     private const byte Tcp = 6,
-        OriginalDirection = 0;
+        Udp = 17;
 
     private static readonly Family IPv4 = new(FamilyInet, "", Source: 12, Destination: 16, Headers: 40),
         IPv6 = new(FamilyInet6, "6", Source: 8, Destination: 24, Headers: 60);
@@ -24,25 +23,25 @@ internal sealed class IngressChains(RuleBatch batch, string link, int mark, int 
     /// <param name="Headers">Bytes of the headers of IP and TCP.</param>
     private sealed record Family(byte Number, string Suffix, int Source, int Destination, int Headers);
 
-    /// <summary>Loads the key of a published port: its protocol and its number.</summary>
-    public static RuleExpressions LoadPort(RuleExpressions rule) =>
-        rule.Meta(MetaProtocol, Port).Load(TransportHeader, DestinationPort, sizeof(ushort), Port + 1);
-
     /// <param name="localSubnets">Subnets of this node's own networks. Clients there are masqueraded.</param>
     public void Add(int mtu, IEnumerable<IPNetwork> localSubnets)
     {
         batch
-            .Chain("arrive", "filter", HookPreRouting, PriorityMangle)
-            .Chain("depart", "route", HookLocalOut, PriorityMangle)
-            .Chain("prerouting", "nat", HookPreRouting, PriorityNatDestination)
-            .Chain("output", "nat", HookLocalOut, PriorityNatDestination)
-            .Chain("postrouting", "nat", HookPostRouting, PriorityNatSource)
+            .Chain("arrive", "filter", HookPreRouting, ChainOrder.BeforeMangle)
+            .Chain("depart", "route", HookLocalOut, ChainOrder.BeforeTranslation)
+            .Chain("prerouting", "nat", HookPreRouting, ChainOrder.TranslateDestination)
+            .Chain("output", "nat", HookLocalOut, ChainOrder.TranslateDestination)
+            .Chain("postrouting", "nat", HookPostRouting, ChainOrder.TranslateSource)
             .Chain("leave", "filter", HookPostRouting, PriorityMangle)
             .Chain("forward", "filter", HookForward, PriorityFilter)
-            .Chain("input", "filter", HookLocalIn, PriorityFilter);
+            .Chain("input", "filter", HookLocalIn, ChainOrder.BeforeFilter)
+            .Chain("steer", "filter", HookPreRouting, ChainOrder.Last)
+            .Chain("steer_own", "route", HookLocalOut, ChainOrder.Last);
 
-        // Packets from the network get the mark, too: the kernel's reverse path check must use the same routing table.
-        batch.Rule("arrive", rule => SetMark(rule.IsFromLink(link)));
+        // Packets from the network get the mark, too: the reverse path checks of firewalls and of the kernel must use the same table.
+        batch.Rule("arrive", rule => SetMark(rule.IsFromLink(link))).Rule("steer", rule => SetMark(rule.IsFromLink(link)));
+        AddSteering("steer");
+        AddSteering("steer_own");
         AddPorts(IPv4, mtu);
         AddPorts(IPv6, mtu);
         batch.Rule("arrive", rule => rule.IsFromLink(link).IsFamily(FamilyInet).IsInSubnet(IPv4.Destination, Loopback).Drop());
@@ -53,14 +52,14 @@ internal sealed class IngressChains(RuleBatch batch, string link, int mark, int 
         }
 
         batch
-            .Rule("forward", rule => IsUntranslated(rule.IsToLink(link).IsNew()).Drop())
+            .Rule("forward", rule => rule.IsToLink(link).IsNew().IsTranslated(not: true).Drop())
             .Rule("forward", rule => rule.IsFromLink(link).IsNew().Drop())
             .Rule("input", rule => rule.IsFromLink(link).IsNew().Drop());
     }
 
     /// <summary>
-    /// Drops the packets of other clients to limited ports, also in connections that were open before. The node's own programs do not
-    /// pass this hook.
+    /// Drops the packets of other clients to limited ports, and resets the connections that they had opened before. The node's own
+    /// programs do not pass this hook.
     /// </summary>
     /// <param name="lastSet">The highest number of a set in the batch.</param>
     public void AddLimits(List<KeyValuePair<IngressPort, IngressTarget>> limited, int lastSet)
@@ -70,36 +69,33 @@ internal sealed class IngressChains(RuleBatch batch, string link, int mark, int 
             return;
         }
 
-        batch.Chain("limit", "filter", HookPreRouting, PriorityMangle - 1);
+        batch.Chain("limits", "filter", HookPreRouting, ChainOrder.BeforeMangle);
         var shape = new SetShape(SetShape.Pair(SetShape.Protocol, SetShape.Port), 2 * sizeof(int), SetValue.Verdict);
         foreach (var family in (Family[])[IPv4, IPv6])
         {
             var map = "limited" + family.Suffix;
             batch.Set(map, shape, ++lastSet);
-            var lists = limited.Where(pair => pair.Key.IPv6 == (family == IPv6)).GroupBy(pair => pair.Value.Clients!, pair => pair.Key);
+            var lists = limited.Where(pair => pair.Key.IPv6 == (family == IPv6)).GroupBy(pair => pair.Value.Clients);
             foreach (var (index, ports) in lists.Index())
             {
                 var chain = $"allow{family.Suffix}_{index}";
-                AddClients(chain, family, ports.Key);
-                batch.Add(map, ports.Select(port => new SetElement(IngressRules.Key(port), Chain: chain)));
+                AddClients(chain, family, ports.First().Value.AllowedClients);
+                batch.Add(map, ports.Select(port => new SetElement(IngressRules.Key(port.Key), Chain: chain)));
             }
 
-            batch.Rule("limit", rule =>
-                LoadPort(IsToThisNode(rule, family).Track(TrackOwnDirection).Is([OriginalDirection])).GotoByMap(map, Port)
-            );
+            batch.Rule("limits", rule => IsToThisNode(rule, family).IsFromClient().LoadPort().GotoByMap(map, Port));
         }
     }
 
-    private void AddClients(string chain, Family family, string clients)
+    private void AddClients(string chain, Family family, IPNetwork[] networks)
     {
         batch.Chain(chain);
-        var networks = clients.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(text => IPNetwork.Parse(text));
         foreach (var network in networks.Where(network => network.IsIPv6() == (family == IPv6)))
         {
             batch.Rule(chain, rule => rule.IsFamily(family.Number).IsInSubnet(family.Source, network).Accept());
         }
 
-        batch.Rule(chain, rule => rule.Drop());
+        batch.Rule(chain, rule => rule.IsSyn(not: true).Reset()).Rule(chain, rule => rule.Drop());
     }
 
     private void AddPorts(Family family, int mtu)
@@ -108,36 +104,43 @@ internal sealed class IngressChains(RuleBatch batch, string link, int mark, int 
         batch
             .Rule("arrive", rule => rule.IsFromLink(link).IsFamily(family.Number).LimitSegmentSize(mtu - family.Headers))
             .Rule("leave", rule => rule.IsToLink(link).IsFamily(family.Number).LimitSegmentSize(mtu - family.Headers));
-        foreach (var (marking, translating) in ((string, string)[])[("arrive", "prerouting"), ("depart", "output")])
+        foreach (var chain in (string[])["prerouting", "output"])
         {
-            batch
-                .Rule(marking, rule =>
-                {
-                    LoadPort(IsToThisNode(rule, family)).IsIn("published" + family.Suffix, Port);
-                    SetMark(rule.Track(TrackOwnDirection).Is([OriginalDirection]));
-                })
-                .Rule(translating, rule => LoadPort(IsToThisNode(rule, family)).GotoByMap("ports" + family.Suffix, Port));
+            batch.Rule(chain, rule => IsToThisNode(rule, family).LoadPort().GotoByMap("ports" + family.Suffix, Port));
         }
 
-        // A router's "fragmentation needed" must reach the task, or its large packets are lost (RFC 1191).
-        batch.Rule("arrive", rule =>
-        {
-            IsToThisNode(rule.IsRelated(), family).TrackCalledPort(Port).IsIn("published" + family.Suffix, Port);
-            SetMark(rule.Track(TrackOwnDirection).Is([OriginalDirection]));
-        });
+        // The kernel looks for a route as soon as it has translated a packet of the node itself.
+        batch.Rule("depart", rule => SetMark(IsToThisNode(rule, family).LoadPort().IsIn("published" + family.Suffix, Port).IsFromClient()));
         batch
-            .Rule("input", rule => LoadPort(IsToThisNode(rule, family).IsProtocol(Tcp)).IsIn("empty" + family.Suffix, Port).Reset())
-            .Rule("input", rule => LoadPort(IsToThisNode(rule, family)).IsIn("empty" + family.Suffix, Port).Unreachable());
+            .Rule("input", rule => IsToThisNode(rule, family).IsProtocol(Tcp).LoadPort().IsIn("empty" + family.Suffix, Port).Reset())
+            .Rule("input", rule => IsToThisNode(rule, family).LoadPort().IsIn("empty" + family.Suffix, Port).Unreachable());
 
         // These flows are claimed for clients whose task is gone. The socket that occupies the port would drop their packets.
         batch.Rule("input", rule =>
         {
-            LoadPort(IsToThisNode(rule, family).IsProtocol(Tcp)).IsIn("published" + family.Suffix, Port);
-            rule.Track(TrackOwnDirection).Is([OriginalDirection], not: true).Reset();
+            IsToThisNode(rule, family).IsProtocol(Tcp).LoadPort().IsIn("published" + family.Suffix, Port);
+            rule.IsFromClient(not: true).Reset();
         });
     }
 
-    private void SetMark(RuleExpressions rule) =>
+    /// <summary>Marks the packets to backends at the last moment, because no bit of the mark is safe from other programs.</summary>
+    private void AddSteering(string chain)
+    {
+        // A router's "fragmentation needed" must reach the task too, or its large packets are lost (RFC 1191).
+        batch
+            .Rule(chain, rule => rule.IsTranslated(not: true).Accept())
+            .Rule(chain, rule => rule.IsFromClient(not: true).Accept())
+            .Rule(chain, rule => SetMark(rule.IsRelated()).Accept());
+        foreach (var (family, protocol) in ((Family[])[IPv4, IPv6]).SelectMany(_ => (byte[])[Tcp, Udp, PortKey.Sctp], ValueTuple.Create))
+        {
+            batch.Rule(chain, rule =>
+                SetMark(rule.IsFamily(family.Number).IsProtocol(protocol).TrackCalledPort(Port).IsIn("published" + family.Suffix, Port))
+                    .Accept()
+            );
+        }
+    }
+
+    private RuleExpressions SetMark(RuleExpressions rule) =>
         rule.Meta(MetaMark).And(BitConverter.GetBytes(~mask), BitConverter.GetBytes(mark)).SetMark();
 
     /// <summary>Leaves out ::1, because the kernel routes no packet with this source to another link.</summary>
@@ -152,7 +155,4 @@ internal sealed class IngressChains(RuleBatch batch, string link, int mark, int 
 
         return rule.IsToLocalAddress();
     }
-
-    private static RuleExpressions IsUntranslated(RuleExpressions rule) =>
-        rule.Track(TrackStatus).And(BitConverter.GetBytes(TrackStatusTranslated)).Is(new byte[sizeof(int)]);
 }

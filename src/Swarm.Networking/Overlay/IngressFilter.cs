@@ -60,9 +60,7 @@ internal static class IngressFilter
             batch
                 .Set(Ports, new SetShape(SetShape.Pair(SetShape.Protocol, SetShape.Port), 2 * sizeof(int)), 1)
                 .Add(Ports, keys.Select(port => new SetElement(IngressRules.Key(port))))
-                .Rule(Arrive, rule =>
-                    IngressChains.LoadPort(rule.IsFromLink(link).IsNew()).IsNotIn(Ports, RuleExpressions.FirstWord).Drop()
-                );
+                .Rule(Arrive, rule => rule.IsFromLink(link).IsNew().LoadPort().IsNotIn(Ports, RuleExpressions.FirstWord).Drop());
         }
 
         batch.Apply("filter the ingress network");

@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using Swarm.Model;
+using Swarm.Networking.Firewalls;
 using Swarm.Networking.Ipam;
+using Swarm.Networking.Ports;
 
 namespace Swarm.Networking.Overlay;
 
@@ -15,8 +17,16 @@ internal sealed record IngressTarget(int Port, IPAddress[] Backends)
     /// <summary>The networks of the clients that may connect, separated by commas, or <c>null</c> for all.</summary>
     public string? Clients { get; init; }
 
+    /// <summary>Whether the host's firewall must admit its clients.</summary>
+    public bool IsGuarded { get; init; }
+
+    public IPNetwork[] AllowedClients =>
+        Array.ConvertAll((Clients ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries), IPNetwork.Parse);
+
     public bool Equals(IngressTarget? other) =>
-        other is not null && Port == other.Port && Clients == other.Clients && Backends.SequenceEqual(other.Backends);
+        other is not null
+        && (Port, Clients, IsGuarded) == (other.Port, other.Clients, other.IsGuarded)
+        && Backends.SequenceEqual(other.Backends);
 
     public override int GetHashCode() => HashCode.Combine(Port, Backends.Length);
 }
@@ -47,6 +57,7 @@ internal static class IngressPorts
                     )
                     {
                         Clients = clients,
+                        IsGuarded = service.GuardedPorts.Contains(port),
                     };
                 }
             }
@@ -54,6 +65,17 @@ internal static class IngressPorts
 
         return ports;
     }
+
+    public static IEnumerable<GuardedPort> Guarded(Dictionary<IngressPort, IngressTarget> ports) =>
+        ports.Where(pair => pair.Value.IsGuarded).Select(pair => new GuardedPort(pair.Key.Protocol, pair.Key.Number, pair.Key.IPv6));
+
+    /// <summary>Returns each backend of each port.</summary>
+    public static List<PortForward> Forwards(IEnumerable<KeyValuePair<IngressPort, IngressTarget>> ports) =>
+        [
+            .. from pair in ports
+            from backend in pair.Value.Backends
+            select new PortForward(new PortMapping(pair.Key.Protocol, pair.Value.Port, null, pair.Key.Number), backend),
+        ];
 
     /// <summary>Returns the node's own addresses on the network, from which it connects to backends.</summary>
     public static IReadOnlyList<IPAddress> Own(string nodeId, NetworkTable table) =>

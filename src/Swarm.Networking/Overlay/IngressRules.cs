@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Swarm.Networking.Nftables;
 using static Swarm.Networking.Netlink.RouteConstants;
 
@@ -8,14 +7,13 @@ namespace Swarm.Networking.Overlay;
 /// <summary>
 /// Builds the rules that send connections to published ports to a backend on any node. The backend sees the client's
 /// own address, and its own rules return the answers to this node. The whole table, and each change, is one transaction of
-/// netlink messages: nft 1.0.2 cannot write a map with a random number in its key.
+/// netlink messages.
 /// </summary>
 /// <param name="bridge">The default bridge, which tells the daemons of a namespace apart.</param>
 /// <param name="link">The host's end of the veth to the ingress network's bridge.</param>
 internal sealed class IngressRules(string bridge, string link)
 {
     private const int Word = 4;
-    private const ProtocolType Sctp = (ProtocolType)132;
 
     private readonly HashSet<(bool IPv6, int Count)> _choices = [];
 
@@ -27,27 +25,20 @@ internal sealed class IngressRules(string bridge, string link)
     /// <summary>Number of the routing table, unlikely to be used by another program.</summary>
     public int RoutingTable => 0x53570000 | (int)(Hash() & 0xffff);
 
-    /// <summary>Name of the table, without its family.</summary>
-    public string Name { get; } =
-        "swarm_ingress_" + string.Concat(bridge.Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '_'));
-
-    /// <summary>Rules in the table after the last change.</summary>
-    public int Count { get; private set; }
+    public TableId Table { get; } = new(FamilyInetTables, HostTables.NameOf("ingress_", bridge));
 
     /// <summary>Replaces the whole table.</summary>
     /// <param name="localSubnets">Subnets of this node's own networks. Clients there are masqueraded.</param>
     public RuleBatch Whole(IReadOnlyDictionary<IngressPort, IngressTarget> ports, int mtu, IReadOnlyCollection<IPNetwork> localSubnets)
     {
         _choices.Clear();
-        Count = 0;
-        var batch = new RuleBatch(FamilyInetTables, Name).Recreate();
+        var batch = new RuleBatch(Table.Family, Table.Name).Recreate();
         var port = SetShape.Pair(SetShape.Protocol, SetShape.Port);
         var number = 0;
         foreach (var (suffix, address, bytes) in ((string, int, int)[])[("", SetShape.Address, 4), ("6", SetShape.Address6, 16)])
         {
-            // The number of a backend has the type of a mark, because nft cannot list a plain integer in a key.
             var backends = new SetShape(
-                SetShape.Pair(port, SetShape.Mark),
+                SetShape.Pair(port, SetShape.Priority),
                 3 * Word,
                 SetValue.Bytes,
                 SetShape.Pair(address, SetShape.Port),
@@ -66,9 +57,6 @@ internal sealed class IngressRules(string bridge, string link)
         return Change(batch, new Dictionary<IngressPort, IngressTarget>(), ports);
     }
 
-    /// <summary>Deletes the table, whether or not it exists.</summary>
-    public RuleBatch Delete() => new RuleBatch(FamilyInetTables, Name).DeleteTable();
-
     /// <summary>Returns whether ports differ in who may reach them, which only <see cref="Whole"/> writes.</summary>
     public static bool DifferInLimits(
         IReadOnlyDictionary<IngressPort, IngressTarget> before,
@@ -79,7 +67,7 @@ internal sealed class IngressRules(string bridge, string link)
     public RuleBatch Change(
         IReadOnlyDictionary<IngressPort, IngressTarget> before,
         IReadOnlyDictionary<IngressPort, IngressTarget> after
-    ) => Change(new RuleBatch(FamilyInetTables, Name), before, after);
+    ) => Change(new RuleBatch(Table.Family, Table.Name), before, after);
 
     private RuleBatch Change(
         RuleBatch batch,
@@ -146,17 +134,21 @@ internal sealed class IngressRules(string bridge, string link)
                 .Add("published" + suffix, changed.Where(change => change.Was is null).Select(change => new SetElement(Key(change.Port))));
         }
 
-        Count += batch.Rules;
         return batch;
     }
 
+    /// <summary>
+    /// nft cannot load a random number as part of a key, so a saved ruleset would fail. The number therefore passes through the packet's
+    /// priority, which the kernel resets when the packet enters the overlay's namespace.
+    /// </summary>
     private static void Choose(RuleBatch batch, bool ipv6, int count) =>
         batch
             .Chain(Choice(ipv6, count))
             .Rule(Choice(ipv6, count), rule =>
-                IngressChains
-                    .LoadPort(rule)
-                    .Random(count, RuleExpressions.FirstWord + 2)
+                rule.Random(count, RuleExpressions.First)
+                    .SetMeta(MetaPriority)
+                    .LoadPort()
+                    .Meta(MetaPriority, RuleExpressions.FirstWord + 2)
                     .Map("backends" + Suffix(ipv6), RuleExpressions.FirstWord)
                     .TranslateAddress(ipv6 ? FamilyInet6 : FamilyInet, RuleExpressions.FirstWord + (ipv6 ? 4 : 1))
             );
@@ -176,29 +168,10 @@ internal sealed class IngressRules(string bridge, string link)
             )
             .Select(pair => new SetElement(
                 [.. Key(port), .. BitConverter.GetBytes(pair.Number)],
-                [.. pair.Backend.GetAddressBytes(), .. PortWord(these!.Port)]
+                [.. pair.Backend.GetAddressBytes(), .. PortKey.Word(these!.Port)]
             ));
 
-    public static byte[] Key(IngressPort port) => Key(port.Protocol, port.Number);
-
-    /// <summary>Each part of a key is padded to 4 bytes.</summary>
-    public static byte[] Key(string protocol, int port) =>
-        [
-            (byte)(
-                protocol switch
-                {
-                    "tcp" => ProtocolType.Tcp,
-                    "udp" => ProtocolType.Udp,
-                    _ => Sctp,
-                }
-            ),
-            0,
-            0,
-            0,
-            .. PortWord(port),
-        ];
-
-    public static byte[] PortWord(int port) => [(byte)(port >> 8), (byte)port, 0, 0];
+    public static byte[] Key(IngressPort port) => PortKey.Of(port.Protocol, port.Number);
 
     private static string Choice(bool ipv6, int count) => $"choose{Suffix(ipv6)}_{count}";
 

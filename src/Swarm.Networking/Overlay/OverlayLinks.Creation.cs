@@ -29,7 +29,8 @@ internal sealed partial class OverlayLinks
     {
         var networkId = table.Network.Id;
         var present = _networks.GetValueOrDefault(networkId);
-        if (present is not null && present.Link.Tunnel == tunnel && IsComplete(present.Link))
+        var isAsWanted = present?.Link.Tunnel == tunnel && present.IsSealed == (table.Keys is not null);
+        if (isAsWanted && IsComplete(present!.Link))
         {
             return present;
         }

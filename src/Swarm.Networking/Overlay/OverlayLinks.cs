@@ -60,9 +60,15 @@ internal sealed partial class OverlayLinks(RouteSocket hostRoute, SealedPath sea
                 sealedPath.Enter(_underlay.SealedEndpointOf(nodeId, table));
             }
 
+            var wasSealed = _networks.GetValueOrDefault(table.Network.Id)?.IsSealed == true;
             var links = EnsureLinks(table, tunnel);
             WriteEntries(nodeId, table, links);
             _networks[table.Network.Id] = links;
+            if (wasSealed && !links.IsSealed)
+            {
+                TrimSealedPath();
+            }
+
             return links.Link;
         }
         catch (NetlinkException error) when (error.AlreadyExists)
@@ -84,6 +90,29 @@ internal sealed partial class OverlayLinks(RouteSocket hostRoute, SealedPath sea
             throw new NetworkFault(fault.Kind, $"cannot create network {name} on this node: {fault.Message}", fault);
         }
     }
+
+    /// <summary>Starts the encrypted data path for a trial. <see cref="TrimSealedPath"/> stops it if no network needs it.</summary>
+    /// <exception cref="NetworkFault">The path cannot start, or one of the networks would not fit through it.</exception>
+    public SealedTrial BeginTrial(string nodeId, NetworkTable nodes, IEnumerable<NetworkTable> networks)
+    {
+        foreach (var table in networks.Where(table => !table.Network.IsNodeLocal))
+        {
+            try
+            {
+                Underlay.EnsureFamilies(table, _underlay.TunnelOf(nodeId, table with { Keys = new NetworkKeys() }));
+            }
+            catch (NetworkFault fault)
+            {
+                throw new NetworkFault(fault.Kind, $"network {table.Network.Annotations.Name} would fail: {fault.Message}", fault);
+            }
+        }
+
+        sealedPath.Enter(_underlay.SealedEndpointOf(nodeId, nodes));
+        return sealedPath.Trial;
+    }
+
+    /// <summary>Removes the networks from the encrypted data path that are gone or plain.</summary>
+    public void TrimSealedPath() => sealedPath.Retain(SealedIdentifiers);
 
     /// <summary>Deletes entries that are no longer in the table.</summary>
     public void Trim(string nodeId, NetworkTable table)
@@ -174,7 +203,7 @@ internal sealed partial class OverlayLinks(RouteSocket hostRoute, SealedPath sea
         {
             Route.TryDeleteLink(links.Link.TunnelName);
             Route.TryDeleteLink(links.Link.Name);
-            sealedPath.Retain(SealedIdentifiers);
+            TrimSealedPath();
             ForgetLocalPorts(networkId);
         }
 
@@ -184,7 +213,7 @@ internal sealed partial class OverlayLinks(RouteSocket hostRoute, SealedPath sea
     /// <summary>Deletes links that belong to no network, as a crash leaves them.</summary>
     public void RemoveStrays()
     {
-        sealedPath.Retain(SealedIdentifiers);
+        TrimSealedPath();
         if (_namespace is null)
         {
             return;

@@ -4,6 +4,7 @@ using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Swarm.Linux;
 using Swarm.Networking.Netlink;
+using Swarm.Networking.Nftables;
 
 namespace Swarm.Networking.Ports;
 
@@ -22,6 +23,7 @@ internal sealed partial class FlowSweeper : IAsyncDisposable
 
     private readonly ILogger _logger;
     private readonly FlowSocket _flows;
+    private readonly RouteSocket _route;
     private readonly Channel<Sweep> _sweeps = Channel.CreateBounded<Sweep>(
         new BoundedChannelOptions(QueuedSweeps)
         {
@@ -37,12 +39,22 @@ internal sealed partial class FlowSweeper : IAsyncDisposable
     {
         _logger = logger;
         _flows = FlowSocket.In(host);
+        _route = RouteSocket.In(host);
         _loop = Task.Factory.StartNew(Loop, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
     /// <param name="Gone">An address that no longer serves a published port.</param>
-    /// <param name="UdpPort">A port of the host that now leads to <paramref name="Now"/>.</param>
-    private readonly record struct Sweep(IPAddress? Gone, int UdpPort, IPAddress? Now, IPAddress? Avoided = null);
+    /// <param name="Avoided">An address that gets no new connections.</param>
+    /// <param name="Port">A port of the host, and <paramref name="IsUnwanted"/> selects among the flows to it.</param>
+    private readonly record struct Sweep(
+        IPAddress? Gone = null,
+        IPAddress? Avoided = null,
+        (ProtocolType Protocol, int Number) Port = default,
+        FlowTest? IsUnwanted = null
+    );
+
+    /// <param name="isFromHost">Whether the client is a program of the host itself.</param>
+    private delegate bool FlowTest(Flow flow, bool isFromHost);
 
     /// <summary>Resets the connections to ports that are no longer published.</summary>
     public void QueueWithdrawn(IReadOnlyCollection<PortForward> ports) => QueueGone(ports.Select(target => target.Address).Distinct());
@@ -52,28 +64,39 @@ internal sealed partial class FlowSweeper : IAsyncDisposable
     {
         foreach (var address in addresses)
         {
-            _sweeps.Writer.TryWrite(new Sweep(address, 0, null));
+            _sweeps.Writer.TryWrite(new Sweep(Gone: address));
         }
     }
 
     /// <summary>
-    /// Deletes UDP flows that started before a port was published. The kernel would never translate their packets, so
-    /// these clients would not reach the container.
+    /// Deletes the flows that started before a port was published, and that nobody has accepted. The kernel would never translate their
+    /// datagrams and their repeated SYNs, so these clients would hang.
     /// </summary>
     public void QueuePublished(IReadOnlyCollection<PortForward> ports)
     {
-        foreach (var (port, address, _) in ports.Where(target => target is { IsRouted: false, Port.Protocol: "udp" }))
+        foreach (
+            var port in ports.Where(one => !one.IsRouted).GroupBy(one => (one.Port.Protocol, one.Port.HostPort, one.Address.AddressFamily))
+        )
         {
-            _sweeps.Writer.TryWrite(new Sweep(null, port.HostPort, address));
+            var now = port.Select(one => one.Address).ToHashSet();
+            Queue(port.Key.Protocol, port.Key.HostPort, (flow, _) =>
+                !flow.IsConnected && flow.AnsweredBy.AddressFamily == port.Key.AddressFamily && !now.Contains(flow.AnsweredBy)
+            );
         }
     }
+
+    /// <summary>Deletes the flows of the clients that a port no longer admits, so that its tasks cannot send to them either.</summary>
+    public void QueueRefused(string protocol, int port, IPNetwork[] allowed) =>
+        Queue(protocol, port, (flow, isFromHost) =>
+            !isFromHost && !Array.Exists(allowed, network => network.Contains(flow.Client.Address))
+        );
 
     /// <inheritdoc cref="FlowSocket.DeleteUnconnected"/>
     public void QueueAvoided(IEnumerable<IPAddress> addresses)
     {
         foreach (var address in addresses)
         {
-            _sweeps.Writer.TryWrite(new Sweep(null, 0, null, address));
+            _sweeps.Writer.TryWrite(new Sweep(Avoided: address));
         }
     }
 
@@ -82,43 +105,29 @@ internal sealed partial class FlowSweeper : IAsyncDisposable
         _sweeps.Writer.TryComplete();
         await _loop;
         _flows.Dispose();
+        _route.Dispose();
     }
+
+    private void Queue(string protocol, int port, FlowTest isUnwanted) =>
+        _sweeps.Writer.TryWrite(new Sweep(Port: ((ProtocolType)PortKey.NumberOf(protocol), port), IsUnwanted: isUnwanted));
 
     private void Loop()
     {
         while (_sweeps.Reader.WaitToReadAsync().AsTask().GetAwaiter().GetResult())
         {
-            var gone = new HashSet<IPAddress>();
-            var avoided = new HashSet<IPAddress>();
-            var ports = new Dictionary<(int, AddressFamily), HashSet<IPAddress>>();
+            List<Sweep> sweeps = [];
             while (_sweeps.Reader.TryRead(out var sweep))
             {
-                if (sweep.Gone is not null)
-                {
-                    gone.Add(sweep.Gone);
-                }
-                else if (sweep.Avoided is not null)
-                {
-                    avoided.Add(sweep.Avoided);
-                }
-                else if (!ports.TryAdd((sweep.UdpPort, sweep.Now!.AddressFamily), [sweep.Now]))
-                {
-                    ports[(sweep.UdpPort, sweep.Now.AddressFamily)].Add(sweep.Now);
-                }
+                sweeps.Add(sweep);
             }
 
             try
             {
-                _flows.DeleteAnsweredBy(gone);
-                _flows.DeleteUnconnected(avoided);
-                if (ports.Count > 0)
-                {
-                    _flows.Delete(flow =>
-                        flow.Protocol == ProtocolType.Udp
-                        && ports.TryGetValue((flow.Port, flow.AnsweredBy.AddressFamily), out var now)
-                        && !now.Contains(flow.AnsweredBy)
-                    );
-                }
+                _flows.DeleteAnsweredBy(sweeps.Select(sweep => sweep.Gone).OfType<IPAddress>().ToHashSet());
+                _flows.DeleteUnconnected(sweeps.Select(sweep => sweep.Avoided).OfType<IPAddress>().ToHashSet());
+                DeleteOfPorts(
+                    sweeps.Where(sweep => sweep.IsUnwanted is not null).ToLookup(sweep => sweep.Port, sweep => sweep.IsUnwanted!)
+                );
             }
             catch (NetlinkException error)
             {
@@ -126,6 +135,21 @@ internal sealed partial class FlowSweeper : IAsyncDisposable
                 LogFlowsKept(_logger, error.Message);
             }
         }
+    }
+
+    private void DeleteOfPorts(ILookup<(ProtocolType, int), FlowTest> tests)
+    {
+        if (tests.Count == 0)
+        {
+            return;
+        }
+
+        var own = _route.Addresses().Select(one => one.Address).ToHashSet();
+        _flows.Delete(flow =>
+            tests[(flow.Protocol, flow.Port)].Any(isUnwanted => isUnwanted(flow, IsOwn(flow.Client))) && IsOwn(flow.Called)
+        );
+
+        bool IsOwn(IPEndPoint end) => IPAddress.IsLoopback(end.Address) || own.Contains(end.Address);
     }
 
     [LoggerMessage(

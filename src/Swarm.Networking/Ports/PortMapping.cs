@@ -14,6 +14,9 @@ public sealed record PortMapping(string Protocol, int ContainerPort, IPAddress? 
     /// <summary>End of the requested port range, of which the first free port is used; 0 without a range.</summary>
     public int LastHostPort { get; init; }
 
+    /// <summary>Whether the host's firewall must admit its clients.</summary>
+    public bool IsGuarded { get; init; }
+
     /// <summary>Whether the port is published on all addresses of the host.</summary>
     internal bool IsEverywhere => HostAddress is null || HostAddress.Equals(IPAddress.Any) || HostAddress.Equals(IPAddress.IPv6Any);
 

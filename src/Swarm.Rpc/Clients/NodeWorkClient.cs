@@ -31,6 +31,13 @@ public sealed class NodeWorkClient(RpcChannels channels) : INodeWorkClient
     ) => channels.StreamAsync(address, RpcMethods.Networks, request, RpcLimits.CallTimeout, cancellation, nodeId);
 
     /// <inheritdoc/>
+    public Task<EncryptionTrialResponse> TryEncryptionAsync(
+        string address,
+        string nodeId,
+        EncryptionTrialRequest request,
+        CancellationToken cancellation
+    ) => channels.CallNodeAsync(address, nodeId, RpcMethods.TryEncryption, request, RpcLimits.CheckupTimeout, cancellation);
+
     public Task<CheckupResponse> CheckupAsync(string address, string nodeId, CheckupRequest request, CancellationToken cancellation) =>
         channels.CallNodeAsync(address, nodeId, RpcMethods.Checkup, request, RpcLimits.CheckupTimeout, cancellation);
 

@@ -50,7 +50,14 @@ public sealed record NetworkChange
     public NetworkKeys? Keys { get; init; }
 
     /// <param name="before">The receiver's table, or <c>null</c> if it has none.</param>
-    public static NetworkChange Between(NetworkTable? before, NetworkTable after) =>
+    public static NetworkChange Between(NetworkTable? before, NetworkTable after)
+    {
+        // Only a first table can say that there are no keys.
+        var losesKeys = before?.Keys is not null && after.Keys is null;
+        return From(losesKeys ? null : before, after);
+    }
+
+    private static NetworkChange From(NetworkTable? before, NetworkTable after) =>
         new()
         {
             NetworkId = after.Network.Id,

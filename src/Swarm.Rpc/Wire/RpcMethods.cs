@@ -146,6 +146,11 @@ internal static class RpcMethods
         "Checkup"
     );
 
+    internal static readonly RpcMethod<EncryptionTrialRequest, EncryptionTrialResponse> TryEncryption = Unary<
+        EncryptionTrialRequest,
+        EncryptionTrialResponse
+    >("swarm.NodeWork", "TryEncryption");
+
     internal static readonly RpcMethod<AuditQuery, AuditResponse> Audit = Unary<AuditQuery, AuditResponse>("swarm.NodeWork", "Audit");
 
     internal static readonly RpcMethod<FindImageRequest, FindImageResponse> FindImage = Unary<FindImageRequest, FindImageResponse>(

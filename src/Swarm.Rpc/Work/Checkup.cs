@@ -30,6 +30,10 @@ public sealed record CheckupRequest
     /// <summary>The ports of tasks to which those lead, such as 80/tcp.</summary>
     [Key(5)]
     public ImmutableArray<string> TargetPorts { get; init; } = [];
+
+    /// <summary>A published TCP port of another node, as address:port, or nothing.</summary>
+    [Key(6)]
+    public string TriedPort { get; init; } = "";
 }
 
 [MessagePackObject]
@@ -87,6 +91,21 @@ public sealed record CheckupResponse
     /// <summary>The ids of those that are paused.</summary>
     [Key(9)]
     public ImmutableArray<string>? PausedTasks { get; init; }
+
+    /// <summary>What has become of the connection to <see cref="CheckupRequest.TriedPort"/>.</summary>
+    [Key(10)]
+    public PortResult TriedPort { get; init; }
+}
+
+public enum PortResult : byte
+{
+    NotTried,
+    Works,
+    Refused,
+    Silent,
+
+    /// <summary>The connection has opened, and its next packet was lost.</summary>
+    Stalls,
 }
 
 public enum FindingLevel : byte

@@ -37,6 +37,10 @@ public interface INodeWork
     Task<CheckupResponse> CheckupAsync(NodeIdentity caller, CheckupRequest request, CancellationToken cancellation) =>
         throw new RpcFault(RpcStatus.FailedPrecondition, "this node cannot check its machine");
 
+    /// <summary>Tries the encrypted data path.</summary>
+    Task<EncryptionTrialResponse> TryEncryptionAsync(EncryptionTrialRequest request, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.FailedPrecondition, "this node has no networks");
+
     /// <summary>Returns records of this node's audit trail.</summary>
     Task<AuditResponse> AuditAsync(NodeIdentity caller, AuditQuery query, CancellationToken cancellation) =>
         throw new RpcFault(RpcStatus.FailedPrecondition, "this node has no audit trail");
@@ -96,6 +100,14 @@ public interface INodeWorkClient
     /// <inheritdoc cref="INodeWork.CheckupAsync"/>
     Task<CheckupResponse> CheckupAsync(string address, string nodeId, CheckupRequest request, CancellationToken cancellation) =>
         throw new RpcFault(RpcStatus.FailedPrecondition, "this client cannot ask nodes to check their machines");
+
+    /// <inheritdoc cref="INodeWork.TryEncryptionAsync"/>
+    Task<EncryptionTrialResponse> TryEncryptionAsync(
+        string address,
+        string nodeId,
+        EncryptionTrialRequest request,
+        CancellationToken cancellation
+    ) => throw new RpcFault(RpcStatus.FailedPrecondition, "this client cannot ask nodes to try encryption");
 
     /// <summary>Asks a manager that answers no call whether it waits for its unlock key. The answer is not authenticated.</summary>
     Task<bool> IsLockedAsync(string address, string nodeId, CancellationToken cancellation) => Task.FromResult(false);

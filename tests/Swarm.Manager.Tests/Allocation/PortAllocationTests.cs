@@ -21,6 +21,42 @@ public sealed class PortAllocationTests : AllocationScenario
     }
 
     [Fact]
+    public void Only_the_ports_of_an_earlier_version_pass_the_firewall_and_they_do_until_they_are_removed()
+    {
+        var (mesh, host) = (
+            new PortConfig { TargetPort = 80, PublishedPort = 8080 },
+            new PortConfig
+            {
+                TargetPort = 53,
+                PublishedPort = 53,
+                PublishMode = PublishMode.Host,
+            }
+        );
+        Service("web", 1, [], mesh, host);
+        Assert.Equal("8080 53; 53", Guarded());
+        var web = Cluster.View.Services.Find("web")!;
+        Cluster.Write(transaction => transaction.Update(web with { Endpoint = web.Endpoint with { GuardedPorts = [] } }));
+
+        Publish(mesh with { TargetPort = 81 }, host, mesh with { PublishedPort = 8081 }, host with { TargetPort = 54, PublishedPort = 54 });
+        Assert.Equal("8081 54; 54", Guarded());
+
+        Publish();
+        Publish(mesh, host);
+        Assert.Equal("8080 53; 53", Guarded());
+
+        void Publish(params PortConfig[] ports)
+        {
+            Update("web", spec => spec with { Endpoint = new EndpointSpec { Ports = [.. ports] } });
+            Cluster.Time.Advance(TimeSpan.FromMinutes(1));
+            Cluster.Settle();
+        }
+
+        string Guarded() =>
+            $"{string.Join(' ', Cluster.View.Services.Find("web")!.Endpoint.GuardedPorts.Select(port => port.PublishedPort))}; "
+            + string.Join(' ', Running.Single().GuardedPorts.Select(port => port.PublishedPort));
+    }
+
+    [Fact]
     public void Removed_ingress_network_is_not_recreated()
     {
         Cluster.Write(transaction => transaction.Delete(Ingress));

@@ -160,6 +160,10 @@ public sealed class EncryptedOverlayTests : IAsyncLifetime
         using var a = cluster.Open("h1", "a");
         var mac = Cluster.Shell(a, "ip -o link show eth0 | grep -o 'ether [0-9a-f:]*' | cut -d' ' -f2").Trim();
         var before = Heard(a);
+
+        // A stranger can forge the address of a node.
+        cluster.Tables.AddNode("h100");
+        await cluster.ApplyAsync();
         Cluster.Shell(
             cluster.Client,
             $"ip link add x0 type vxlan id 4097 dstport {Vxlan} remote 192.0.2.1 && ip addr add 10.0.1.77/24 dev x0 && ip "

@@ -71,7 +71,7 @@ public sealed class OverlayLifeTests : IAsyncLifetime
 
         // Without /etc/protocols, nft prints the protocol's number.
         Assert.Matches($@"\b(tcp|6) \. {Port} : goto choose_1", rules);
-        Assert.Matches("(?s)maxseg size set \\d+.*ip saddr 127.0.0.0/8 masquerade.*numgen random mod 1 map @backends", rules);
+        Assert.Matches("(?s)maxseg size set \\d+.*ip saddr 127.0.0.0/8 masquerade.*numgen random mod 1 .*map @backends", rules);
         Assert.DoesNotMatch("(?i)error|invalid|unknown", rules);
     }
 
@@ -215,7 +215,7 @@ public sealed class OverlayLifeTests : IAsyncLifetime
     {
         Assert.False(NetworkNamespace.IsNamespace(Path.Combine(_net.RunFolder("h1"), "overlay", "netns")));
         Assert.Empty(Directory.GetFiles(Path.Combine(_net.RunFolder("h1"), "overlay", "tables")));
-        Assert.Equal("table inet swarm_swarm0 lo up0 swarm0", State());
+        Assert.Equal("table inet swarm_swarm0 table inet swarm_transit_swarm0 lo up0 swarm0", State());
     }
 
     private string State() =>
@@ -224,7 +224,8 @@ public sealed class OverlayLifeTests : IAsyncLifetime
             Cluster
                 .Shell(
                     _net.Hosts["h1"],
-                    "nft list tables; ip -o link | cut -d: -f2 | cut -d@ -f1; ip rule | grep fwmark; ip -o -4 addr show to 10.0.0.0/8"
+                    "nft list tables | sort; ip -o link | cut -d: -f2 | cut -d@ -f1; "
+                        + "ip rule | grep fwmark; ip -o -4 addr show to 10.0.0.0/8"
                 )
                 .Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)
         );

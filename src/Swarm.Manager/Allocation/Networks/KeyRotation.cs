@@ -18,7 +18,11 @@ internal static class KeyRotation
 
     private const int SecretBytes = 32;
 
-    internal static bool IsEncrypted(Network network) => !network.IsNodeLocal && network.Driver.Options.ContainsKey(Option);
+    internal static bool IsEncrypted(Network network, Cluster? cluster)
+    {
+        var isAskedFor = network.Driver.Options.ContainsKey(Option) || cluster?.EncryptsAll == true;
+        return isAskedFor && !network.IsNodeLocal;
+    }
 
     internal static NetworkKeys First(DateTimeOffset now) =>
         new()

@@ -5,7 +5,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Networks;
 
 /// <summary>
-/// Rotates the keys of each encrypted network every <see cref="KeyRotation.Period"/>. Its keys are network ids.
+/// Gives keys to the networks that must be encrypted, rotates them every <see cref="KeyRotation.Period"/>, and takes them from the others.
 /// </summary>
 internal sealed class KeyRotationLoop : ControlLoop
 {
@@ -13,7 +13,7 @@ internal sealed class KeyRotationLoop : ControlLoop
 
     protected override void Begin(StoreView view)
     {
-        foreach (var network in view.Networks.Where(network => network.Keys is not null))
+        foreach (var network in view.Networks)
         {
             Mark(network.Id);
         }
@@ -23,16 +23,36 @@ internal sealed class KeyRotationLoop : ControlLoop
     {
         foreach (var change in commit.Changes)
         {
-            if (change.New is Network { Keys: not null } network && (change.Old as Network)?.Keys?.Since != network.Keys.Since)
+            switch (change.Old, change.New)
             {
-                Mark(network.Id);
+                case (Cluster before, Cluster now) when before.EncryptsAll != now.EncryptsAll:
+                    Begin(commit.View);
+                    break;
+                case (null, Network created):
+                    Mark(created.Id);
+                    break;
+                case (Network before, Network now) when before.Keys?.Since != now.Keys?.Since:
+                    Mark(now.Id);
+                    break;
             }
         }
     }
 
     protected override void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now)
     {
-        if (view.Networks.Find(key) is not { Keys: { } keys } network)
+        if (view.Networks.Find(key) is not { } network)
+        {
+            return;
+        }
+
+        var needsKeys = KeyRotation.IsEncrypted(network, view.Cluster);
+        if (needsKeys != (network.Keys is not null))
+        {
+            batch.Update(network with { Keys = needsKeys ? KeyRotation.First(now) : null });
+            return;
+        }
+
+        if (network.Keys is not { } keys)
         {
             return;
         }

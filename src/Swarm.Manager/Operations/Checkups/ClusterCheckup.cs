@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Swarm.Manager.Exec;
+using Swarm.Manager.Networks;
 using Swarm.Manager.Requests;
 using Swarm.Manager.Sites;
 using Swarm.Model;
@@ -34,6 +35,7 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
         var peers = nodes.OrderBy(node => (node.Role != NodeRole.Manager, node.Status.State == NodeState.Ready)).Take(MaxPeers).ToList();
         var asking = new FloatingControl(store, client, time).StatusAsync(view, cancellation);
         var (published, targets) = (ServicePorts(view, port => port.PublishedPort), ServicePorts(view, port => port.TargetPort));
+        var trials = new PortTrials(view, nodes);
         var answers = await Task.WhenAll(
             nodes.Select(node =>
                 AskAsync(
@@ -45,7 +47,8 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
                         Ports = [.. PortsOf(node, view)],
                         PublishedPorts = published,
                         TargetPorts = targets,
-                        DataPathSources = [.. nodes.Where(other => other.Id != node.Id).Select(Dispatch.NetworkTableParts.AddressOf)],
+                        DataPathSources = [.. nodes.Where(other => other.Id != node.Id).Select(other => other.Status.DataAddress)],
+                        TriedPort = trials.AddressFor(node),
                     },
                     cancellation
                 )
@@ -71,8 +74,12 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
             .SelectMany(service => ServiceTrouble.AllOf(now, service, now.Now).Concat(sightings.Of(service)))
             .Concat(DeploymentTrouble.Of(now).Select(DeploymentTrouble.FindingOf));
         var isAlone = answered.Count == 1 && answers.Length > 2 && !answers.Any(answer => answer.IsTooOld || answer.IsLocked);
-        var paths = new NodePaths(answered.ConvertAll(answer => (answer.Node, answer.Response!)), peers, view.Cluster?.DataPathPort ?? 0);
+        var paths = new NodePaths(answered.ConvertAll(answer => (answer.Node, answer.Response!)), peers, ProbedPortOf(view));
         var ofPaths = paths.Judge();
+
+        // A task behind a broken path or on a silent node would explain any failure of a published port.
+        var areAllConnected = ofPaths.Count == 0 && answered.Count == answers.Length;
+        var results = answered.ToDictionary(answer => answer.Node.Id, answer => answer.Response!.TriedPort);
         var firstManager = answered.Find(answer => answer.Node.Role == NodeRole.Manager);
         return
         [
@@ -87,6 +94,8 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
                         Clock(answer.Offset - middle, answer.Uncertainty + slowest),
                         Version(response.Version, usual),
                         .. ofPaths.Contains(answer.Node.Id) ? ofPaths[answer.Node.Id] : Membership(answer.Node),
+                        .. areAllConnected ? trials.Judge(answer.Node, other => results[other.Id]) : [],
+                        .. ReferenceEquals(answer, answered[0]) ? SettledEncryption(view) : [],
                         .. isAlone ? new[] { Isolation(answers) } : [],
                         .. ReferenceEquals(answer, firstManager) ? MissingLeader(answers) : [],
                         .. floating.Where(status => status.Concerned?.Id == answer.Node.Id).Select(status => status.Finding),
@@ -96,6 +105,16 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
             )),
         ];
     }
+
+    /// <summary>The nodes probe each other through the ingress network.</summary>
+    private static int ProbedPortOf(StoreView view) =>
+        (view.Cluster?.DataPathPort ?? 0) + (Allocation.NetworkNeeds.IngressOf(view)?.Keys is null ? 0 : 1);
+
+    /// <summary>The leader has a condition for an encryption that cannot begin.</summary>
+    private static Finding[] SettledEncryption(StoreView view) =>
+        view.Cluster is { } cluster && Encryption.Of(cluster, view).IsWanted == cluster.EncryptsAll
+            ? [Finding.Ok(EncryptionTrials.Topic, Encryption.Describe(cluster, view))]
+            : [];
 
     private static ImmutableArray<string> ServicePorts(StoreView view, Func<PortConfig, int> numberOf) =>
         [
@@ -108,7 +127,8 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
     private static IEnumerable<string> PortsOf(Node node, StoreView view)
     {
         yield return $"{TaskExecs.AddressOf(node).Split(':')[^1]}/tcp";
-        if (view.Networks.Any(network => network.Keys is not null))
+        var willEncrypt = view.Cluster is { } cluster && Encryption.Of(cluster, view).IsWanted;
+        if (willEncrypt || view.Networks.Any(network => network.Keys is not null))
         {
             yield return $"{view.Cluster?.DataPathPort + 1}/udp";
         }

@@ -25,11 +25,11 @@ internal sealed class Forwarder : IDisposable
     private volatile ImmutableDictionary<int, SealedNetwork> _networks = ImmutableDictionary<int, SealedNetwork>.Empty;
 
     /// <summary>Takes ownership of the socket.</summary>
-    public Forwarder(BatchSocket socket, SealedEndpoint endpoint, TimeProvider time, ILogger logger)
+    public Forwarder(BatchSocket socket, SealedEndpoint endpoint, SealedTrial trial, TimeProvider time, ILogger logger)
     {
         _socket = socket;
         _sender = new FrameSender(socket, endpoint, time);
-        _receiver = new FrameReceiver(socket, new SegmentJoiner(Deliver), endpoint, time, logger);
+        _receiver = new FrameReceiver(socket, new SegmentJoiner(Deliver), endpoint, trial, time, logger);
         _receiving.Watch(socket.Descriptor, Epoll.In);
         _threads = [Start(_sending, Send), Start(_receiving, _ => _receiver.Forward(_networks))];
     }

@@ -10,6 +10,7 @@ internal sealed partial class FrameReceiver(
     BatchSocket socket,
     SegmentJoiner frames,
     SealedEndpoint endpoint,
+    SealedTrial trial,
     TimeProvider time,
     ILogger logger
 ) : IDisposable
@@ -44,6 +45,11 @@ internal sealed partial class FrameReceiver(
 
     private void Open(Span<byte> datagram, ImmutableDictionary<int, SealedNetwork> networks)
     {
+        if (trial.Hear(datagram))
+        {
+            return;
+        }
+
         if (_opener.Open(networks, datagram, _packet) is > 0 and var length)
         {
             frames.Add(SealedFormat.Vni(datagram), _packet.AsSpan(SealedFormat.FrameAt(Headers.IsIPv6(_packet))..length));

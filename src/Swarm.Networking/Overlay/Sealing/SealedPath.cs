@@ -26,6 +26,8 @@ internal sealed class SealedPath(NetworkNamespace host, string folder, TimeProvi
     private ImmutableDictionary<int, SealedNetwork> _networks = ImmutableDictionary<int, SealedNetwork>.Empty;
     private ImmutableDictionary<int, TunDevice> _links = ImmutableDictionary<int, TunDevice>.Empty;
 
+    public SealedTrial Trial { get; } = new(host, time);
+
     /// <summary>Returns the host's UDP port for sealed datagrams: the one after VXLAN's.</summary>
     public static int PortOf(NetworkTable table) => table.DataPathPort + 1;
 
@@ -51,7 +53,7 @@ internal sealed class SealedPath(NetworkNamespace host, string folder, TimeProvi
         Stop();
         try
         {
-            _forwarder = new Forwarder(new BatchSocket(Listen(wanted)), wanted, time, logger);
+            _forwarder = new Forwarder(new BatchSocket(Listen(wanted)), wanted, Trial, time, logger);
             _forwarder.SetNetworks(_networks);
             _forwarder.SetLinks(_links);
             _endpoint = wanted;

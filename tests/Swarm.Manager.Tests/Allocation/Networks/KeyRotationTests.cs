@@ -58,6 +58,27 @@ public sealed class KeyRotationTests
         Assert.DoesNotContain("Byte[]", text);
     }
 
+    [Fact]
+    public async Task Encrypted_cluster_gives_keys_to_every_network_and_takes_only_those_back()
+    {
+        await CreateAsync("safe", "encrypted");
+        await CreateAsync("plain");
+        var own = Keys;
+
+        SetEncryptsAll(true);
+        Assert.NotNull((await CreateAsync("later")).Keys);
+        Assert.All(_cluster.View.Networks, network => Assert.NotNull(network.Keys));
+
+        SetEncryptsAll(false);
+        Assert.Equal(own.All[0].Secret, Assert.Single(_cluster.View.Networks, network => network.Keys is not null).Keys!.All[0].Secret);
+    }
+
+    private void SetEncryptsAll(bool isOn)
+    {
+        _cluster.Write(transaction => transaction.Update(_cluster.View.Cluster! with { EncryptsAll = isOn }));
+        _cluster.Settle();
+    }
+
     private string Numbers() => string.Join(' ', Keys.All.Select(key => key.Number));
 
     private void Advance(TimeSpan time)

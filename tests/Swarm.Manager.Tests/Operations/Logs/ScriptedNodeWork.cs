@@ -21,6 +21,15 @@ internal sealed class ScriptedNodeWork : INodeWorkClient
     public Task<CheckupResponse> CheckupAsync(string address, string nodeId, CheckupRequest request, CancellationToken cancellation) =>
         Task.FromResult(Checkup(nodeId, request));
 
+    internal Func<string, EncryptionTrialResponse> TryEncryption { get; set; } = _ => new();
+
+    public Task<EncryptionTrialResponse> TryEncryptionAsync(
+        string address,
+        string nodeId,
+        EncryptionTrialRequest request,
+        CancellationToken cancellation
+    ) => Task.FromResult(TryEncryption(nodeId));
+
     internal HashSet<string> Locked { get; } = [];
 
     public Task<bool> IsLockedAsync(string address, string nodeId, CancellationToken cancellation) =>
