@@ -27,6 +27,45 @@ public sealed class UserFileTests : IDisposable
         Assert.Contains($"{_file}: {message}", _error.ToString());
     }
 
+    [Theory]
+    [InlineData("""{"selinux-enabled": true}""", "selinux-enabled has no effect")]
+    [InlineData("""{"live-restore": false}""", "live-restore is always on")]
+    [InlineData("""{"ip6tables": false}""", "ip6tables has no effect")]
+    [InlineData("""{"containerd": "/run/c.sock"}""", "containerd has no effect")]
+    [InlineData("""{"resolv-conf": "/etc/other"}""", "resolv-conf has no effect")]
+    [InlineData("""{"graph": "/a", "data-root": "/b"}""", "graph is deprecated")]
+    [InlineData("""{"tlscacert": "/ca.pem"}""", "tlscacert has no effect without tlsverify")]
+    [InlineData("""{"tlskey": "/key.pem"}""", "tlskey has no effect without tls")]
+    [InlineData("""{"features": {"containerd-snapshotter": true}}""", "features can switch only")]
+    [InlineData("""{"icc": false, "icc": true}""", "icc is given twice")]
+    [InlineData("""{"log-opts": {"max-size": "1m", "max-size": "2m"}}""", "log-opts.max-size is given twice")]
+    [InlineData("""{"builder": {"gc": {"defaultKeepStorage": "ten"}}}""", "builder.gc is invalid")]
+    [InlineData("""{"builder": {"gc": {"policy": [{"keepStorge": "1GB"}]}}}""", "builder.gc.policy.keepStorge has no effect")]
+    [InlineData("""{"builder": {"entitlements": {"network-host": false}}}""", "builder.entitlements has no effect")]
+    [InlineData("""{"default-ulimits": {"nofile": {"Soft": "1024", "Hard": 2048}}}""", "default-ulimits.nofile.Soft is read as 0")]
+    [InlineData("""{"runtimes": {"r": {"path": "/bin/true", "runtimeargs": ["-x"]}}}""", "runtimes.r.runtimeargs has no effect")]
+    [InlineData("""{"runtimes": {"r": {"path": "/bin/true", "runtimeArgs": "-x"}}}""", "because it is no list")]
+    public async Task Value_that_the_daemon_would_ignore_fails_the_validation_but_not_the_start(string text, string message)
+    {
+        File.WriteAllText(_file, text);
+        string[] daemon = ["daemon", "--default-runtime", "/bin/true", "--config-file", _file];
+        Assert.Equal(1, await RunAsync([.. daemon, "--validate"]));
+        Assert.Contains(message, _error.ToString());
+        Assert.Equal(0, await RunAsync(daemon));
+    }
+
+    [Theory]
+    [InlineData("""{"live-restore": true, "experimental": false, "ip6tables": true, "containerd": "", "cpu-rt-period": 0}""")]
+    [InlineData("""{"features": {"buildkit": true, "containerd-snapshotter": false}, "log-opts": {"max-size": "1m"}}""")]
+    [InlineData("""{"builder": {"gc": {"enabled": true, "policy": [{"keepStorage": "1GB", "all": true}]}}}""")]
+    [InlineData("""{"default-ulimits": {"nofile": {"Name": "nofile", "Soft": 1024, "Hard": 2048}}}""")]
+    public async Task Value_that_asks_for_what_the_daemon_does_is_valid(string text)
+    {
+        File.WriteAllText(_file, text);
+        var status = await RunAsync("daemon", "--default-runtime", "/bin/true", "--validate", "--config-file", _file);
+        Assert.Equal((0, ""), (status, _error.ToString()));
+    }
+
     [Fact]
     public void Lab_file_that_is_not_UTF8_is_refused()
     {

@@ -80,6 +80,7 @@ internal sealed class ConfigurationFile
             file.Apply(key, value);
         }
 
+        file.Remarks.AddRange(IgnoredSettings.InObjects(settings));
         return file;
     }
 

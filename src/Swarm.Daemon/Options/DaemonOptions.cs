@@ -115,6 +115,9 @@ public sealed record DaemonOptions
     /// <summary>Limitations of the given flags compared with Docker, logged at startup.</summary>
     public IReadOnlyList<string> Limitations { get; init; } = [];
 
+    /// <summary>A sentence for each value of the configuration file that has no effect.</summary>
+    internal IReadOnlyList<string> IgnoredInFile { get; init; } = [];
+
     /// <summary>Reads the configuration again for a reload. The running daemon applies only the settings that it can change.</summary>
     public Func<DaemonOptions>? Reload { get; init; }
 }

@@ -68,6 +68,7 @@ internal sealed class DaemonOptionsReader(DaemonDefaults defaults, FlagValues co
             JsonLogs = values.Text("log-format") == "json",
             Experimental = values.Bool("experimental"),
             Limitations = Remarks(values, file),
+            IgnoredInFile = [.. file.Remarks, .. IgnoredSettings.InValues(file.Values, values, tls)],
         };
     }
 

@@ -60,6 +60,12 @@ internal static class DaemonCommand
             var options = new DaemonOptionsReader(defaults, commandLine).Read();
             if (commandLine.Bool("validate"))
             {
+                if (options.IgnoredInFile.Count > 0)
+                {
+                    var lines = options.IgnoredInFile.Select(line => $"\n  {Model.TerminalText.Printable(line)}");
+                    throw new FlagException($"the daemon would start, but ignore a part of its configuration file:{string.Concat(lines)}");
+                }
+
                 await cli.Out.WriteLineAsync("configuration OK");
                 return 0;
             }
