@@ -31,6 +31,7 @@ internal sealed partial class RunningProxy : IAsyncDisposable
     );
 
     private readonly TrustedProxies _proxies = new();
+    private readonly AdmittedRequests _admitted = new();
     private readonly ProxyHost _host;
     private readonly ILogger _logger;
     private readonly ConditionBoard _conditions;
@@ -53,7 +54,7 @@ internal sealed partial class RunningProxy : IAsyncDisposable
         var dialer = new TaskDialer(host.BindToIngress, time);
         _forwarder = new SiteForwarder(Pools, dialer, time, logger);
         _probe = new SiteProbe(Pools, dialer, time);
-        _sites = new SiteHandler(_forwarder, host.Traffic, host.NodeId, time);
+        _sites = new SiteHandler(_forwarder, _admitted, host.Traffic, host.NodeId, time);
         _gates = new SiteGates(host.Audit, time);
         _hooks = host.Hooks is { } managers ? new HookHandler(managers) : null;
         _certificates = new CertificateTable(time);
@@ -81,6 +82,7 @@ internal sealed partial class RunningProxy : IAsyncDisposable
         _certificates.Update(configuration);
         _proxies.Update(configuration.TrustedProxies);
         _state = new State(configuration, new RouteTable(configuration.Sites, _gates.Of(configuration.Sites)));
+        _admitted.Apply(_state.Routes);
         _challenges.Update(configuration.Challenges);
         var needsTls = configuration.Sites.SelectMany(site => site.AllAddresses).Any(address => !address.IsPlain);
         return await _http.TryMoveAsync(configuration.HttpPort, cancellation)

@@ -21,9 +21,12 @@ internal sealed class SiteGate(SiteGuard guard, SiteLogins? logins, TimeProvider
     internal SiteLogins? Logins => logins;
 
     /// <summary>Returns <c>null</c> if the visitor's address may pass.</summary>
-    internal Refusal? CheckAddress(HttpContext context)
+    internal Refusal? CheckAddress(HttpContext context) =>
+        CheckAddress(context.Connection.RemoteIpAddress, TrustedProxies.UnprovenClient(context));
+
+    /// <param name="claim">The client that an untrusted balancer names, or <c>null</c>.</param>
+    internal Refusal? CheckAddress(IPAddress? address, string? claim)
     {
-        var address = context.Connection.RemoteIpAddress;
         if (_allowed.Length == 0)
         {
             return null;
@@ -35,7 +38,7 @@ internal sealed class SiteGate(SiteGuard guard, SiteLogins? logins, TimeProvider
         }
 
         // A balancer inside an allowed network would otherwise let everybody in. What it claims can only keep a visitor out.
-        if (TrustedProxies.UnprovenClient(context) is { } claim && !(IPEndPoint.TryParse(claim, out var named) && Allows(named.Address)))
+        if (claim is not null && !(IPEndPoint.TryParse(claim, out var named) && Allows(named.Address)))
         {
             return new(StatusCodes.Status403Forbidden, "This site is not open to the address that X-Forwarded-For names.\n");
         }

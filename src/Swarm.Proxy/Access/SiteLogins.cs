@@ -3,8 +3,10 @@ using System.Collections.Frozen;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Unicode;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Primitives;
 using Swarm.Model;
 using Swarm.Security.Audit;
 using Swarm.Security.Strangers;
@@ -39,7 +41,7 @@ internal sealed class SiteLogins(SiteGuard guard, AuditTrail audit, TimeProvider
     internal bool IsClosed => _hashes.Count == 0;
 
     /// <summary>Returns whether a request has a password for one of these users, be it right or wrong.</summary>
-    internal bool NamesUser(HttpRequest request) => Decode(request) is var (name, _) && _hashes.ContainsKey(name);
+    internal bool NamesUser(HttpRequest request) => Decode(request.Headers.Authorization) is var (name, _) && _hashes.ContainsKey(name);
 
     internal Login Check(HttpContext context)
     {
@@ -52,7 +54,7 @@ internal sealed class SiteLogins(SiteGuard guard, AuditTrail audit, TimeProvider
             return Login.Accepted;
         }
 
-        var login = Decode(context.Request) is var (name, password) ? Check(visitor, name, password) : Login.Missing;
+        var login = Decode(context.Request.Headers.Authorization) is var (name, password) ? Check(visitor, name, password) : Login.Missing;
         if (login != Login.Missing)
         {
             last.Accepted = login == Login.Accepted ? visitor : null;
@@ -61,17 +63,34 @@ internal sealed class SiteLogins(SiteGuard guard, AuditTrail audit, TimeProvider
         return login;
     }
 
+    /// <summary>Returns whether a login that earlier users have accepted is still right. It is no guess, so it does not count.</summary>
+    internal bool StillAccepts(string header)
+    {
+        var digest = DigestOf(header);
+        if (!_verdicts.TryGetValue(digest, out var isRight))
+        {
+            isRight = Decode(header) is var (name, password) && IsRight(name, password);
+            Keep(digest, isRight);
+        }
+
+        return isRight;
+    }
+
+    private static string DigestOf(string header) => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(header)));
+
+    private bool IsRight(string name, byte[] password) =>
+        CryptographicOperations.FixedTimeEquals(SiteUser.HashOf(guard.UsersId, name, password), _hashes.GetValueOrDefault(name));
+
     private Login Check(Visitor visitor, string name, byte[] password)
     {
-        var digest = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(visitor.Header)));
+        var digest = DigestOf(visitor.Header);
         var isKnown = _verdicts.TryGetValue(digest, out var isRight);
         if (isKnown && !isRight)
         {
             return Login.Wrong; // not a new guess, so a forgotten tab with an old password causes no lockout
         }
 
-        var expected = _hashes.GetValueOrDefault(name);
-        var who = expected is null ? "unknown user" : $"user {name}";
+        var who = _hashes.ContainsKey(name) ? $"user {name}" : "unknown user";
         if (!_failures.Allows(visitor.Address, name))
         {
             _failures.Add(visitor.Address, name, who);
@@ -80,7 +99,7 @@ internal sealed class SiteLogins(SiteGuard guard, AuditTrail audit, TimeProvider
 
         if (!isKnown)
         {
-            isRight = CryptographicOperations.FixedTimeEquals(SiteUser.HashOf(guard.UsersId, name, password), expected);
+            isRight = IsRight(name, password);
             Keep(digest, isRight);
         }
 
@@ -102,11 +121,11 @@ internal sealed class SiteLogins(SiteGuard guard, AuditTrail audit, TimeProvider
         _verdicts[digest] = isRight;
     }
 
-    private static (string Name, byte[] Password)? Decode(HttpRequest request)
+    private static (string Name, byte[] Password)? Decode(StringValues headers)
     {
         Span<byte> bytes = stackalloc byte[MaxCredentialBytes];
         if (
-            request.Headers.Authorization is not [{ } header]
+            headers is not [{ } header]
             || !header.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)
             || !Convert.TryFromBase64Chars(header.AsSpan(Scheme.Length), bytes, out var length)
             || bytes[..length].IndexOf((byte)':') is not (>= 0 and var colon)
@@ -115,7 +134,12 @@ internal sealed class SiteLogins(SiteGuard guard, AuditTrail audit, TimeProvider
             return null;
         }
 
-        return (Encoding.UTF8.GetString(bytes[..colon]), bytes[(colon + 1)..length].ToArray());
+        // The charset that the proxy announces means form NFC (RFC 7617, section 2.1), but clients send what was typed.
+        var password = bytes[(colon + 1)..length];
+        var composed = Utf8.IsValid(password)
+            ? Encoding.UTF8.GetBytes(ComposedText.Of(Encoding.UTF8.GetString(password)))
+            : password.ToArray();
+        return (ComposedText.Of(Encoding.UTF8.GetString(bytes[..colon])), composed);
     }
 }
 

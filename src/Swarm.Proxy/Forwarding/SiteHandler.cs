@@ -9,7 +9,13 @@ using Swarm.Proxy.Visitors;
 namespace Swarm.Proxy.Forwarding;
 
 /// <summary>Answers a request for a site: with a redirect, with the response of a task, or with the page for status 503.</summary>
-internal sealed class SiteHandler(SiteForwarder forwarder, ProxyTraffic traffic, string nodeId, TimeProvider time)
+internal sealed class SiteHandler(
+    SiteForwarder forwarder,
+    AdmittedRequests admitted,
+    ProxyTraffic traffic,
+    string nodeId,
+    TimeProvider time
+)
 {
     private const int DefaultHttpPort = 80,
         DefaultHttpsPort = 443;
@@ -44,7 +50,7 @@ internal sealed class SiteHandler(SiteForwarder forwarder, ProxyTraffic traffic,
         var started = time.GetTimestamp();
         try
         {
-            await RespondAsync(context, configuration, route, routes.PrivateNeighboursOf(route, HostNames.Of(context.Request)));
+            await RespondAsync(context, configuration, route, routes);
         }
         catch (BadHttpRequestException) when (!context.Response.HasStarted)
         {
@@ -63,8 +69,9 @@ internal sealed class SiteHandler(SiteForwarder forwarder, ProxyTraffic traffic,
         }
     }
 
-    private async Task RespondAsync(HttpContext context, ProxyConfiguration configuration, Route route, IReadOnlyList<Route> neighbours)
+    private async Task RespondAsync(HttpContext context, ProxyConfiguration configuration, Route route, RouteTable routes)
     {
+        var neighbours = routes.PrivateNeighboursOf(route, HostNames.Of(context.Request));
         var needsTls = !route.Address.IsPlain && !context.Request.IsHttps;
         if (route.Gate?.CheckAddress(context) is { } forbidden)
         {
@@ -97,6 +104,8 @@ internal sealed class SiteHandler(SiteForwarder forwarder, ProxyTraffic traffic,
         }
         else
         {
+            using var watch = admitted.Watch(context, route, routes);
+
             // A browser also sends the password to other paths of the host.
             if (route.Gate?.Logins is not null || neighbours.Any(other => other.Gate!.Logins?.NamesUser(context.Request) == true))
             {
