@@ -9,17 +9,69 @@ internal static class AccessLabels
         SiteUsers = SiteLabels.Name + ".users",
         PortAllow = "swarm.ingress.allow";
 
-    private static readonly ImmutableArray<string> All = [SiteAllow, SiteUsers, PortAllow];
+    /// <summary>The value that ends a protection. Nodes treat it like a missing label.</summary>
+    internal const string None = "none";
 
-    private const int MaxNetworks = 200;
+    internal static readonly ImmutableArray<string> All = [SiteAllow, SiteUsers, PortAllow];
 
-    /// <summary>Returns those of these labels that a service has.</summary>
-    internal static IEnumerable<string> In(ServiceSpec spec) => All.Where(spec.Annotations.Labels.ContainsKey);
+    private const int MaxNetworks = 200,
+        MaxNameLength = 64;
+
+    private static readonly char[] Separators = [',', ' ', '\n', '\r', '\t'];
+
+    /// <summary>Returns those of these labels that nodes must enforce.</summary>
+    internal static IEnumerable<string> In(ServiceSpec spec) => All.Where(label => ValueOf(spec, label) is not null);
+
+    /// <summary>Returns those that keep strangers out.</summary>
+    internal static IEnumerable<string> Guarding(ServiceSpec spec) =>
+        In(spec).Where(label => !ValueOf(spec, label)!.Split(Separators).Contains("0.0.0.0/0"));
+
+    /// <summary>Returns those that say that everybody may come.</summary>
+    internal static IEnumerable<string> Waived(ServiceSpec spec) => All.Where(spec.Annotations.Labels.ContainsKey).Except(Guarding(spec));
+
+    /// <summary>Returns a sentence for each label that seems to protect something, and does not.</summary>
+    internal static IEnumerable<string> MistakesIn(ServiceSpec spec)
+    {
+        foreach (var name in spec.Annotations.Labels.Keys.Union(spec.Task.Container.Labels.Keys))
+        {
+            if (MeantBy(name) is { } meant)
+            {
+                yield return TerminalText.Printable($"unknown label {name} (did you mean {meant}?)");
+            }
+        }
+
+        foreach (var label in In(spec))
+        {
+            if (label == PortAllow && spec.Endpoint is not { Ports: [_, ..] })
+            {
+                yield return $"the label {label} has no effect without a published port. Remove it, or use {SiteAllow} for a site";
+            }
+            else if (label != PortAllow && !spec.Annotations.Labels.ContainsKey(SiteLabels.Name))
+            {
+                yield return $"the label {label} has no effect without {SiteLabels.Name}. Remove it, or use {PortAllow} for a port";
+            }
+        }
+    }
+
+    /// <summary>Returns the one of these labels that another name resembles, or <c>null</c>.</summary>
+    internal static string? MeantBy(string name)
+    {
+        if (name.Length > MaxNameLength || All.Contains(name))
+        {
+            return null;
+        }
+
+        var isOfPorts = name.StartsWith("swarm.ingress.", StringComparison.Ordinal);
+        return isOfPorts ? PortAllow : Suggestions.Nearest(name.Trim().ToLowerInvariant(), All);
+    }
+
+    internal static bool IsOnHostNetwork(ServiceSpec spec) =>
+        spec.Task.Networks.Concat(spec.Networks).Any(network => network.Target == "host");
 
     /// <exception cref="FormatException">A label is invalid, or would protect nothing.</exception>
     internal static void Check(ServiceSpec spec)
     {
-        var misplaced = All.Where(spec.Task.Container.Labels.ContainsKey).Except(In(spec));
+        var misplaced = All.Where(spec.Task.Container.Labels.ContainsKey).Except(spec.Annotations.Labels.Keys);
         if (misplaced.FirstOrDefault() is { } label)
         {
             throw new FormatException(
@@ -41,7 +93,7 @@ internal static class AccessLabels
             );
         }
 
-        if (spec.Task.Networks.Concat(spec.Networks).Any(network => network.Target == "host"))
+        if (IsOnHostNetwork(spec))
         {
             throw new FormatException($"label {PortAllow} cannot limit a service on the network host: use a firewall");
         }
@@ -51,12 +103,12 @@ internal static class AccessLabels
     /// <exception cref="FormatException">The label is invalid.</exception>
     internal static ImmutableArray<string>? NetworksOf(ServiceSpec spec, string label)
     {
-        if (!spec.Annotations.Labels.TryGetValue(label, out var text))
+        if (ValueOf(spec, label) is not { } text)
         {
             return null;
         }
 
-        var parts = text.Split([',', ' ', '\n', '\r', '\t'], StringSplitOptions.RemoveEmptyEntries);
+        var parts = text.Split(Separators, StringSplitOptions.RemoveEmptyEntries);
         if (parts.Length is 0 or > MaxNetworks)
         {
             throw Invalid($"expected 1 to {MaxNetworks} addresses or networks, such as 10.0.0.0/8,203.0.113.7");
@@ -81,16 +133,18 @@ internal static class AccessLabels
     }
 
     /// <summary>Returns the name of the secret with the users of a site, or <c>null</c>.</summary>
-    internal static string? SecretOf(ServiceSpec spec) => spec.Annotations.Labels.GetValueOrDefault(SiteUsers);
+    internal static string? SecretOf(ServiceSpec spec) => ValueOf(spec, SiteUsers);
 
-    /// <summary>Gives the target of a rollback today's protection, so that it opens nothing and revives no password.</summary>
+    /// <summary>Gives the target of a rollback today's protection, so that it opens nothing and replaces no password.</summary>
     /// <param name="earlier">A spec whose labels the target replaces on purpose. Only those that were set since then are kept.</param>
     internal static ServiceSpec Keep(ServiceSpec target, ServiceSpec current, ServiceSpec? earlier = null)
     {
         var kept = current.Annotations.Labels.Where(label =>
             All.Contains(label.Key) && earlier?.Annotations.Labels.Contains(label) != true
         );
-        var labels = target.Annotations.Labels.SetItems(kept);
+
+        // Undoing the end of a protection brings it back.
+        var labels = target.Annotations.Labels.SetItems(kept.Where(label => label.Value != None || !Guarding(target).Contains(label.Key)));
         return ReferenceEquals(labels, target.Annotations.Labels)
             ? target
             : target with
@@ -98,4 +152,7 @@ internal static class AccessLabels
                 Annotations = target.Annotations with { Labels = labels },
             };
     }
+
+    private static string? ValueOf(ServiceSpec spec, string label) =>
+        spec.Annotations.Labels.GetValueOrDefault(label) is { } value and not None ? value : null;
 }

@@ -118,6 +118,10 @@ public sealed record Cluster : VersionedRecord, IStoreObject
     [Key(26)]
     public bool EncryptsAll { get; init; }
 
+    /// <summary>The addresses and ports whose protection nobody has ended, also without a service. The newest comes last.</summary>
+    [Key(27)]
+    public ImmutableArray<Entrance> GuardedEntrances { get; init; } = [];
+
     [IgnoreMember]
     public string? UniqueName => Spec.Annotations.Name;
 

@@ -101,7 +101,7 @@ public static class SiteLabels
     private static SiteGuard? ParseGuard(ServiceSpec spec)
     {
         var allowed = AccessLabels.NetworksOf(spec, AccessLabels.SiteAllow);
-        var users = spec.Annotations.Labels.GetValueOrDefault(AccessLabels.SiteUsers);
+        var users = AccessLabels.SecretOf(spec);
 
         // The message does not repeat the value, which may be a password.
         if (users is not null && !IsSegment(users))

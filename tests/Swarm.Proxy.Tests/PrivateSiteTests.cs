@@ -195,6 +195,78 @@ public sealed class PrivateSiteTests : IAsyncLifetime
             );
     }
 
+    [Theory]
+    [InlineData("rené:café-2027", "rene\u0301:cafe\u0301-2027")]
+    [InlineData("rene\u0301:cafe\u0301-2027", "rené:café-2027")]
+    public async Task Accent_may_be_a_character_of_its_own(string written, string typed)
+    {
+        await ServeAsync(WithUsers(SiteOf("shop", "shop.test", "users=staff"), written));
+        Assert.Equal(200, (await AskAsync(_rig.Client, Url, typed)).Status);
+    }
+
+    [Theory]
+    [InlineData(1, "users=staff", "users=staff.2")]
+    [InlineData(2, "users=staff", "users=staff.2")]
+    [InlineData(1, "allow=127.0.0.2,127.0.0.3", "allow=127.0.0.2")]
+    [InlineData(2, "allow=none", "allow=127.0.0.2")]
+    public async Task Change_ends_only_the_WebSockets_that_it_would_refuse(int version, string before, string after)
+    {
+        await _rig.StartTaskAsync("chat.1", async context =>
+        {
+            using var accepted = await context.WebSockets.AcceptWebSocketAsync();
+            await using var stream = WebSocketStream.Create(accepted, WebSocketMessageType.Binary);
+            await stream.CopyToAsync(stream);
+        });
+        await ServeAsync(Chat(before, $"{Ann}\nbo:coffee"));
+        using HttpClient first = ClientAt("127.0.0.2"),
+            second = ClientAt("127.0.0.3");
+        using ClientWebSocket kept = await ConnectAsync(first, Ann),
+            removed = await ConnectAsync(second, "bo:coffee");
+
+        await ServeAsync(Chat(after, Ann));
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        await Assert.ThrowsAsync<WebSocketException>(() => removed.ReceiveAsync(new byte[1], deadline.Token));
+        await kept.SendAsync(new byte[1], WebSocketMessageType.Binary, endOfMessage: true, deadline.Token);
+        Assert.Equal(1, (await kept.ReceiveAsync(new byte[1], deadline.Token)).Count);
+
+        static Site Chat(string label, string users) =>
+            SiteOf("chat", "chat.test", label) is var site && label.StartsWith("users", StringComparison.Ordinal)
+                ? WithUsers(site, users)
+                : site;
+
+        async Task<ClientWebSocket> ConnectAsync(HttpClient client, string login)
+        {
+            var socket = new ClientWebSocket
+            {
+                Options = { HttpVersion = new(version, version % 2), HttpVersionPolicy = HttpVersionPolicy.RequestVersionExact },
+            };
+            socket.Options.SetRequestHeader("Authorization", HeaderOf(login)!.ToString());
+            await socket.ConnectAsync(new("wss://chat.test/"), client, default);
+            return socket;
+        }
+    }
+
+    [Theory]
+    [InlineData("allow=none", "files.test")]
+    [InlineData("users=staff", "other.test")]
+    public async Task Download_ends_when_its_site_begins_to_ask_for_a_password_or_its_private_address_goes(string before, string host)
+    {
+        await _rig.StartTaskAsync("files.1", async context =>
+        {
+            await context.Response.WriteAsync("start");
+            await Task.Delay(Timeout.Infinite, context.RequestAborted);
+        });
+        var site = SiteOf("files", "files.test", before);
+        await ServeAsync(site.Guard is null ? site : WithUsers(site));
+        using var request = new HttpRequestMessage(HttpMethod.Get, "https://files.test/") { Headers = { Authorization = HeaderOf(Ann) } };
+        using var response = await _rig.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+
+        await ServeAsync(WithUsers(SiteOf("files", host, "users=staff")));
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        await Assert.ThrowsAsync<HttpRequestException>(() => response.Content.ReadAsStringAsync(deadline.Token));
+    }
+
     private static AuthenticationHeaderValue? HeaderOf(string? login) =>
         login is null ? null : new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(login)));
 

@@ -142,6 +142,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("mounts.snapshot"))), GoldenMounts.All);
 
     [Fact]
+    public void Record_of_the_first_guarded_entrances_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("entrances.snapshot"))), GoldenEntrances.All);
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");

@@ -75,8 +75,10 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
     private static Compose.Conversion.StackService WithoutAddressLimits(Compose.Conversion.StackService service, Action<string> warn)
     {
         var labels = new Dictionary<string, string?>(service.Spec.Labels ?? new Dictionary<string, string?>());
-        if (labels.Remove("swarm.http.allow") | labels.Remove("swarm.ingress.allow"))
+        var limits = labels.Keys.Where(name => name is "swarm.http.allow" or "swarm.ingress.allow" && labels[name] != "none").ToList();
+        if (limits.Count > 0)
         {
+            limits.ForEach(name => labels[name] = "none");
             warn($"in the lab, {service.Key} is open to all addresses");
             return service with { Spec = service.Spec with { Labels = labels } };
         }

@@ -69,7 +69,7 @@ internal static class RevisionEndpoints
         var rejected = isRejected
             ? $"revision {target.Revision} was rejected by an earlier rollback: 'service history' lists the others"
             : null;
-        string[] warnings = [.. new[] { rejected, restored, Manager.Sites.AccessWarnings.OfRollback(service.Spec) }.OfType<string>()];
+        string[] warnings = [.. new[] { rejected, restored }.OfType<string>()];
         return warnings.Length > 0 ? warnings : null;
     }
 

@@ -43,9 +43,10 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
         if (_check.Refusals.Count == 0)
         {
             var before = copy.Store.View;
-            await TryAsync("service", steps.Services, service => service.Name, DeployAsync);
+            await TryAsync("service", steps.Services, service => service.Name, service => DeployAsync(service, steps.IsRecorded));
             if (steps.IsRecorded && _check.Refusals.Count == 0)
             {
+                await TryAsync("service", steps.Services, service => service.Name, service => CheckNeighboursAsync(service, before));
                 MarkJobs(before);
             }
         }
@@ -54,6 +55,16 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
         {
             Nodes = VolumeControl.NodesFor(copy.Store.View, (steps.Filled ?? []).OfType<string>()),
         };
+    }
+
+    private Task CheckNeighboursAsync(ServiceSpec asked, StoreView before)
+    {
+        if (copy.Store.View.Services.FindByName(asked.Name ?? "") is { } service)
+        {
+            Manager.Sites.AccessRules.EnsureNoOpenNeighbour(copy.Store.View, service.Spec, before.Services.Find(service.Id)?.Spec);
+        }
+
+        return Task.CompletedTask;
     }
 
     /// <summary>A recorded deployment decides by itself which jobs run.</summary>
@@ -93,13 +104,14 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
         return new ClusterNetworks(copy).CreateAsync(network, cancellation);
     }
 
-    private async Task DeployAsync(ServiceSpec asked)
+    private async Task DeployAsync(ServiceSpec asked, bool isRecorded)
     {
         var view = copy.Store.View;
         var before = view.Services.FindByName(asked.Name ?? "");
         var spec = await copy.PinImageAsync(WithIds(ServiceSpecReader.Read(asked, networks), view), before?.Spec, cancellation);
         RequireNewManagers(view, spec);
         var control = copy.ServicesWith(name => NetworkEndpoints.FindName(networks, name));
+        control = isRecorded ? control.InDeployment() : control;
         string[] warnings = [.. ServiceEndpoints.WarningsOf(view, spec, before?.Spec)];
         if (before is null)
         {

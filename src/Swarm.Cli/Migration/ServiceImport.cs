@@ -27,7 +27,7 @@ internal sealed class ServiceImport(ImportRun run, bool withJobs, bool withAuth)
         var names = new References(
             await new NetworkImport(run).RunAsync(services.SelectMany(one => NetworksOf(one.Spec!)).Select(one => one.Target!).ToHashSet()),
             await payloads.ConfigsAsync(containers.SelectMany(one => one.Configs ?? []).Select(one => one.ConfigName!).ToHashSet()),
-            await payloads.SecretsAsync(mounted.Concat(ofSites).OfType<string>().ToHashSet(), reader)
+            await payloads.SecretsAsync(mounted.Concat(ofSites.Except([Model.AccessLabels.None])).OfType<string>().ToHashSet(), reader)
         );
         var present = (await run.Target.ServicesAsync(run.Cancellation)).Select(service => service.Spec!.Name).ToHashSet();
         foreach (var service in services)

@@ -18,7 +18,7 @@ internal static class UpgradeCheckCommand
         var format = flags.Text("format", null, "Format of the output: table, table TEMPLATE, json or TEMPLATE");
         return new Command(
             "",
-            "List the services whose data this version treats differently from release 1.4",
+            "List the services whose data or protection this version treats differently from release 1.4",
             flags,
             ArgumentCount.Between(0, 0),
             async call =>
@@ -28,6 +28,8 @@ internal static class UpgradeCheckCommand
                 var volumes = await engine.ClusterVolumesAsync(withSizes: false, cancellation);
                 var services = await engine.ServicesAsync(cancellation);
                 var changes = services.SelectMany(service => ChangesOf(service, data.Data, volumes.Volumes)).Distinct();
+                var ofAccess = AccessChanges.Of(services.Select(service => service.Spec!));
+                changes = changes.Concat(ofAccess.Select(change => new Change(change.Service, Mount: "", change.Text)));
                 FieldList<Change> fields = new()
                 {
                     { "Service", "SERVICE", change => change.Service },

@@ -60,10 +60,11 @@ internal static class ServiceConversion
         var deploy = section.Map("deploy") ?? new Section(ComposeMap.Empty(new Origin("", 0)), $"{section.Path}.deploy", context.Remarks);
         var labels = StackLabels.With(context.Stack, deploy.Pairs("labels"));
         labels[StackLabels.Image] = image;
-        if (labels.TryGetValue(Model.AccessLabels.SiteUsers, out var users) && context.Find("secrets", users ?? "") is null)
+        var namesUsers = labels.TryGetValue(Model.AccessLabels.SiteUsers, out var users) && users != Model.AccessLabels.None;
+        if (namesUsers && context.Find("secrets", users ?? "") is null)
         {
             // The message does not repeat the value, which may be a password.
-            throw deploy.Error("labels", $"{Model.AccessLabels.SiteUsers} must name one of the secrets. A public site omits the label");
+            throw deploy.Error("labels", $"{Model.AccessLabels.SiteUsers} must name one of the secrets, or be none for no password");
         }
 
         if (Dependencies.Read(section, context) is { } dependencies)

@@ -61,7 +61,7 @@ internal sealed class ServiceSpecs(
     )
     {
         const string users = Model.AccessLabels.SiteUsers;
-        if (spec.Labels?.GetValueOrDefault(users) is { } key)
+        if (spec.Labels?.GetValueOrDefault(users) is { } key and not Model.AccessLabels.None)
         {
             spec = spec with { Labels = new Dictionary<string, string?>(spec.Labels) { [users] = secrets[key].Name } };
         }

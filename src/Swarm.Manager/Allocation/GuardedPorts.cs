@@ -27,7 +27,7 @@ internal static class GuardedPorts
     private static IEnumerable<PortConfig> Unlimited(ServiceSpec? spec) =>
         spec is null || AccessLabels.PortClientsOf(spec) is not null
             ? []
-            : (spec.Endpoint?.Ports ?? []).Where(port => !OpenEntrances.IsLoopback(spec, port));
+            : (spec.Endpoint?.Ports ?? []).Where(port => !Entrance.IsLoopback(spec, port));
 
     /// <summary>A port stays the same when it gets another name or target. One that its node chooses has only its target.</summary>
     private static PortConfig KeyOf(PortConfig port) => port with { Name = "", TargetPort = port.PublishedPort == 0 ? port.TargetPort : 0 };

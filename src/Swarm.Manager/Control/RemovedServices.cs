@@ -28,8 +28,12 @@ internal static class RemovedServices
             .Where(removed => view.Services.FindByName(removed.Annotations.Name) is null);
 
     /// <summary>Returns a transaction that records the removal of a service, if a later one needs to know of it.</summary>
-    internal static StoreTransaction Record(StoreView view, Service service) =>
-        After(view, service) is { } cluster ? new StoreTransaction().Update(cluster) : new();
+    internal static StoreTransaction Record(StoreView view, Service service)
+    {
+        var cluster = After(view, service);
+        cluster = Sites.GuardedEntrances.After(view, cluster ?? view.Cluster, service with { PendingDelete = true }) ?? cluster;
+        return cluster is null ? new() : new StoreTransaction().Update(cluster);
+    }
 
     /// <summary>Returns the cluster's record after the removal of a service, or <c>null</c> if it stays.</summary>
     internal static Cluster? After(StoreView view, Service service)

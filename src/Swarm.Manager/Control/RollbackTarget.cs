@@ -78,5 +78,10 @@ internal static class RollbackTarget
                 $"a label that was set later does not fit that revision, so change it first: {misfit}"
             );
         }
+
+        if (view.OpenedByRollback(service, target) is { } opened)
+        {
+            throw ControlException.FailedPrecondition($"a rollback ends no protection, so update the service instead: {opened}");
+        }
     }
 }

@@ -34,6 +34,9 @@ public sealed class ServiceControl(
 
     private string Author { get; init; } = "";
 
+    /// <summary>Whether the caller checks the neighbours of sites, after all changes of a deployment.</summary>
+    private bool IsInDeployment { get; init; }
+
     /// <summary>Makes the same checks as this control.</summary>
     internal DeploymentControl Deployments =>
         new(store, ids, time, Author, copy => new(copy, ids, validation, time, localNetwork) { Paths = Paths });
@@ -41,6 +44,15 @@ public sealed class ServiceControl(
     /// <summary>Returns a control whose new revisions name this caller.</summary>
     internal ServiceControl For(string author) =>
         new(store, ids, validation, time, localNetwork) { Author = TerminalText.Printable(author), Paths = Paths };
+
+    /// <summary>Returns a control for a rehearsal, which must end with <see cref="AccessRules.EnsureNoOpenNeighbour"/>.</summary>
+    internal ServiceControl InDeployment() =>
+        new(store, ids, validation, time, localNetwork)
+        {
+            Author = Author,
+            Paths = Paths,
+            IsInDeployment = true,
+        };
 
     /// <summary>Creates the service and returns it. A service without a name gets one.</summary>
     /// <exception cref="ControlException">The request was rejected.</exception>
@@ -58,7 +70,8 @@ public sealed class ServiceControl(
             {
                 ServiceWrites.EnsureFree(view, spec);
                 var service = ServiceWrites.Created(view, Resolve(view, spec, before: null), ids, Author);
-                var created = new StoreTransaction().Create(service);
+                CheckNeighbours(view, spec, current: null);
+                var created = GuardedEntrances.Record(view, service, new StoreTransaction().Create(service));
                 return (Inheritance.VolumesOf(view, service).Aggregate(created, (all, volume) => all.Update(volume)), service);
             },
             () => ServiceWrites.NameTaken(spec),
@@ -103,7 +116,8 @@ public sealed class ServiceControl(
                 ServiceWrites.EnsureUpdatable(service.Spec, spec);
                 EnsureVersion(service, version);
                 var updated = ServiceWrites.Updated(view, service, spec, Author);
-                return (new StoreTransaction().Update(updated), updated);
+                CheckNeighbours(view, spec, service.Spec);
+                return (GuardedEntrances.Record(view, updated, new StoreTransaction().Update(updated)), updated);
             },
             nameTaken: null,
             cancellation
@@ -294,6 +308,14 @@ public sealed class ServiceControl(
         }
     }
 
+    private void CheckNeighbours(StoreView view, ServiceSpec spec, ServiceSpec? current)
+    {
+        if (!IsInDeployment)
+        {
+            AccessRules.EnsureNoOpenNeighbour(view, spec, current);
+        }
+    }
+
     private ServiceSpec Resolve(StoreView view, ServiceSpec asked, ServiceSpec? before) =>
         CertificateMounts.Resolve(view, ServiceNetworks.Resolve(view, asked, localNetwork), before);
 
@@ -314,7 +336,7 @@ public sealed class ServiceControl(
                 var service = OlderServices.Adopted(view.Service(idOrName));
                 var changed = change(view, service);
                 EnsureVersion(service, version);
-                return (new StoreTransaction().Update(changed), changed);
+                return (GuardedEntrances.Record(view, changed, new StoreTransaction().Update(changed)), changed);
             },
             nameTaken: null,
             cancellation

@@ -1,6 +1,7 @@
 using Swarm.Manager.Requests;
 using Swarm.Manager.Rollout;
 using Swarm.Manager.Scaling;
+using Swarm.Manager.Sites;
 using Swarm.Manager.Timing;
 using Swarm.Model;
 using Swarm.Store;
@@ -24,6 +25,7 @@ internal static class ServiceWrites
     internal static Service Created(StoreView view, ServiceSpec spec, IdSource ids, string author)
     {
         References.Check(view, spec, exceptService: null);
+        AccessRules.EnsureProtected(view, spec, current: null);
         VolumeSharing.Check(view, spec, current: null);
         var service = new Service
         {
@@ -38,7 +40,20 @@ internal static class ServiceWrites
     internal static Service Updated(StoreView view, Service service, ServiceSpec spec, string author)
     {
         References.Check(view, spec, service.Id);
+        AccessRules.EnsureProtected(view, spec, service);
         VolumeSharing.Check(view, spec, service);
+        return Changed(view, service, spec, author);
+    }
+
+    /// <summary>For a rollback that needs no earlier revision, because only settings return or the service is a job.</summary>
+    internal static Service Restored(StoreView view, Service service, ServiceSpec spec, string author)
+    {
+        RollbackTarget.Check(view, service, spec);
+        return Changed(view, service, spec, author);
+    }
+
+    private static Service Changed(StoreView view, Service service, ServiceSpec spec, string author)
+    {
         spec = ScaleRule.WithReplicas(spec, service.Spec);
         var updated = Revisions.Change(service, spec, author, view.Now) with
         {

@@ -56,7 +56,6 @@ public static class LabelFeatures
     public static IEnumerable<string> Warnings(ServiceSpec spec, ServiceSpec? before) =>
         All.Select(feature => feature.Warn(spec, before))
             .OfType<string>()
-            .Concat(AccessWarnings.Of(spec, before))
             .Concat(SocketMounts.Warnings(spec))
             .Concat(MistypedLabels.Warnings(spec))
             .Concat(MisplacedLabels.Warnings(spec));

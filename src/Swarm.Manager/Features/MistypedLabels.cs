@@ -3,7 +3,10 @@ using Swarm.Model;
 
 namespace Swarm.Manager.Features;
 
-/// <summary>Warns of labels that resemble ours but have no effect. Other programs also use the prefix, so none is refused.</summary>
+/// <summary>
+/// Warns of labels that resemble ours but have no effect. Other programs also use the prefix, so only those that resemble
+/// <see cref="AccessLabels"/> are refused.
+/// </summary>
 internal static class MistypedLabels
 {
     private const int MaxLength = 64;
@@ -24,10 +27,6 @@ internal static class MistypedLabels
             if (Suggestions.Nearest(group, Groups) is { } near && near != group)
             {
                 yield return TerminalText.Printable($"the label {name} has no effect (did you mean {near}{name[group.Length..]}?)");
-            }
-            else if (group == NetworkTableParts.Routing && name is not (NetworkTableParts.Routing or AccessLabels.PortAllow))
-            {
-                yield return TerminalText.Printable($"the label {name} has no effect (did you mean {AccessLabels.PortAllow}?)");
             }
             else if (name == NetworkTableParts.Routing && value != NetworkTableParts.LocalFirst)
             {

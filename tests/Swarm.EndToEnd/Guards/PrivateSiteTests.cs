@@ -44,17 +44,14 @@ public sealed class PrivateSiteTests : IAsyncLifetime
         await _lab.ExpectAsync(Visit(), "release 1");
 
         // The release that brings the protection fails, and the automatic rollback keeps the protection.
-        await _lab.RefuseAsync(
-            $"sed -i 's/# swarm.http/swarm.http/' compose.yaml; CRASH='exit 1;' {Deploy}",
-            "port 8080 leads to the private"
-        );
+        await _lab.RefuseAsync($"sed -i 's/# swarm.http/swarm.http/' compose.yaml; {Deploy}", "port 8080/tcp leads past the protection");
+        await _lab.RefuseAsync($"sed -i 's/# swarm/swarm/' compose.yaml; OFFICE=none CRASH='exit 1;' {Deploy}", "rolled back");
         await _lab.ExpectAsync(Visit("ann:first-password"), "release 1");
         await _lab.ExpectAsync(Visit(), "needs a name and a password");
-        await _lab.ExpectAsync("swarm doctor", "port 8080 leads to the private site");
 
-        await _lab.RunAsync($"sed -i 's/# swarm/swarm/' compose.yaml; echo ann:second-password > staff.txt; RELEASE=2 {Deploy}");
+        await _lab.RunAsync($"echo ann:second-password > staff.txt; RELEASE=2 {Deploy}");
         await _lab.ExpectAsync(Visit("ann:second-password"), "release 2");
-        await _lab.RunAsync("swarm stack rollback shop 2>&1 | grep 'never changes swarm.http.users and swarm.ingress.allow'");
+        await _lab.RunAsync("swarm stack rollback shop");
         await _lab.ExpectAsync(Visit("ann:second-password"), "release 1");
         await _lab.ExpectAsync(Visit("ann:first-password"), "needs a name and a password");
         await _lab.ExpectAsync("swarm proxy ls", "users of shop_staff.2");
@@ -71,7 +68,7 @@ public sealed class PrivateSiteTests : IAsyncLifetime
         await _lab.RefuseAsync(Visit(), "Couldn't connect");
 
         await _lab.RunAsync("lab restart m1; sed -i '/users\\|allow/d' compose.yaml");
-        await _lab.ExpectAsync($"{Deploy} --dry-run", "no longer asks for a password", "ports are now open to all addresses");
+        await _lab.ExpectAsync($"{Deploy} --dry-run || true", "staging.test would lose the protection of swarm.http.users");
     }
 
     private string Visit(string? login = null) =>

@@ -23,8 +23,15 @@ internal sealed class RolloutLaws(SimulatedCluster world)
         && (
             returned.Update!.Cause == UpdateCause.Deployment
                 ? Codec.AreEqual(returned.Spec.Task, previous.Task)
-                : Codec.AreEqual(returned.Spec with { Replicas = previous.Replicas }, previous)
+                : Codec.AreEqual(WithoutAccess(returned.Spec) with { Replicas = previous.Replicas }, WithoutAccess(previous))
         );
+
+    /// <summary>A rollback keeps the protection that the service has now.</summary>
+    private static ServiceSpec WithoutAccess(ServiceSpec spec) =>
+        spec with
+        {
+            Annotations = spec.Annotations with { Labels = spec.Annotations.Labels.RemoveRange(AccessLabels.All) },
+        };
 
     internal IEnumerable<string> OnCommit(StoreCommit commit)
     {

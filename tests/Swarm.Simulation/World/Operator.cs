@@ -39,13 +39,7 @@ internal sealed class Operator(SimulatedCluster world)
     /// <summary>Creates a secret, and returns the spec with it as its only one.</summary>
     internal ServiceSpec WithSecret(ServiceSpec spec, string name)
     {
-        var secret = new Secret
-        {
-            Id = name,
-            Annotations = new Annotations { Name = name },
-            Data = [1],
-        };
-        world.Call(() => world.Write(new StoreTransaction().Create(secret)));
+        CreateSecret(name, "\u0001");
         var reference = new FileReference
         {
             Id = name,
@@ -53,6 +47,17 @@ internal sealed class Operator(SimulatedCluster world)
             TargetPath = "key",
         };
         return spec with { Task = spec.Task with { Container = spec.Task.Container with { Secrets = [reference] } } };
+    }
+
+    internal void CreateSecret(string name, string content)
+    {
+        var secret = new Secret
+        {
+            Id = name,
+            Annotations = new Annotations { Name = name },
+            Data = System.Text.Encoding.UTF8.GetBytes(content),
+        };
+        world.Call(() => world.Write(new StoreTransaction().Create(secret)));
     }
 
     internal Service Service(string name) => world.Store.View.Services.FindByName(name)!;

@@ -175,8 +175,9 @@ internal sealed class DeploymentControl(
     /// <summary>Makes the changes on a copy of the state, so that a refusal comes first. Returns the complete specs.</summary>
     private async Task<List<ServiceSpec>> RehearseAsync(StackRelease release, CancellationToken cancellation)
     {
-        var copy = new MemoryStore(time, await store.ReadAsync(cancellation));
-        var services = servicesOn(copy);
+        var before = await store.ReadAsync(cancellation);
+        var copy = new MemoryStore(time, before);
+        var services = servicesOn(copy).InDeployment();
         var kept = release.Services.Select(spec => spec.Annotations.Name).ToHashSet();
         foreach (var id in release.InTheWay.Where(id => copy.View.Services.Find(id)?.UniqueName is { } name && !kept.Contains(name)))
         {
@@ -206,6 +207,16 @@ internal sealed class DeploymentControl(
             }
 
             specs.Add(copy.View.Services.FindByName(name)!.Spec);
+        }
+
+        foreach (var spec in specs)
+        {
+            Sites.AccessRules.EnsureNoOpenNeighbour(
+                copy.View,
+                spec,
+                before.Services.FindByName(spec.Annotations.Name)?.Spec,
+                release.Removed
+            );
         }
 
         return specs;

@@ -33,10 +33,6 @@ internal sealed record DeploymentUndo(List<int> Numbers, List<DeploymentStep> St
             else
             {
                 undo.Steps.Add(StepOf(view, OlderServices.Adopted(found), [.. steps]));
-                if (Sites.AccessWarnings.OfRollback(found.Spec) is { } remark)
-                {
-                    undo.Remarks.Add($"{steps.Key}: {remark}");
-                }
             }
         }
 

@@ -60,7 +60,8 @@ internal sealed class DeploymentLoop(IdSource ids) : ControlLoop
             return;
         }
 
-        var pass = new DeploymentPass(view, deployment, known.Clocks, batch.Room - 1, now) { Ids = ids };
+        // The records of the deployment and of the cluster need room too.
+        var pass = new DeploymentPass(view, deployment, known.Clocks, batch.Room - 2, now) { Ids = ids };
         DeploymentRules.Apply(pass);
         pass.WriteTo(batch);
         MarkWithin(key, pass.NextLook is { } next && next - now < Interval ? next - now : Interval);

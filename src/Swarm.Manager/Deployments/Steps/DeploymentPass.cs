@@ -48,7 +48,15 @@ internal sealed class DeploymentPass(StoreView view, Deployment stored, Dictiona
         }
     }
 
-    internal void Write(IStoreObject record) => _written[record.Id] = record;
+    internal void Write(IStoreObject record)
+    {
+        _written[record.Id] = record;
+        var cluster = _written.GetValueOrDefault(view.Cluster?.Id ?? "") as Cluster ?? view.Cluster;
+        if (record is Service service && Sites.GuardedEntrances.After(view, cluster, service) is { } changed)
+        {
+            _written[changed.Id] = changed;
+        }
+    }
 
     /// <summary>Only the first cause is kept, because the others follow from it.</summary>
     internal void Fail(string cause) =>

@@ -100,15 +100,15 @@ internal static class DeploymentRules
         try
         {
             var target = DeploymentUndo.TargetOf(service, [step]);
-            RollbackTarget.Check(pass.View, service, target.Spec);
             if (target.Revision == service.History.Current)
             {
                 // Its release is the one from before, so only settings return.
-                pass.Write(ServiceWrites.Updated(pass.View, service, target.Spec, pass.Deployment.Author));
+                pass.Write(ServiceWrites.Restored(pass.View, service, target.Spec, pass.Deployment.Author));
                 pass.Set(step with { State = StepState.RolledBack, Text = $"update rolled back due to {CauseOf(pass)}" });
                 return;
             }
 
+            RollbackTarget.Check(pass.View, service, target.Spec);
             var rollback = new ServiceUpdate
             {
                 To = target.Revision,

@@ -82,7 +82,10 @@ internal static class StepChange
             return Revisions.Return(service, spec, new() { To = step.To }, pass.Now);
         }
 
-        return ServiceWrites.Updated(pass.View, service, DeploymentPlan.WithRestartsOf(service, spec), pass.Deployment.Author);
+        spec = DeploymentPlan.WithRestartsOf(service, spec);
+        return pass.Deployment.Kind == DeploymentKind.Rollback
+            ? ServiceWrites.Restored(pass.View, service, spec, pass.Deployment.Author)
+            : ServiceWrites.Updated(pass.View, service, spec, pass.Deployment.Author);
     }
 
     /// <summary>

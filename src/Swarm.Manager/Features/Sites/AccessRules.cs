@@ -4,13 +4,9 @@ using Swarm.Store;
 
 namespace Swarm.Manager.Sites;
 
-/// <summary>Refuses <see cref="AccessLabels"/> that would not be enforced.</summary>
+/// <summary>Refuses <see cref="AccessLabels"/> that would not be enforced, and applies <see cref="Protection"/> to the store.</summary>
 internal static class AccessRules
 {
-    internal static readonly TableIndex<Service> Protected = TableIndex<Service>.Where(service =>
-        !service.PendingDelete && AccessLabels.In(service.Spec).Any()
-    );
-
     /// <param name="current">The spec that is updated, or <c>null</c>.</param>
     /// <exception cref="ControlException">400: the labels do not fit, the users cannot be read, or a node is too old.</exception>
     internal static void Check(StoreView view, ServiceSpec spec, ServiceSpec? current)
@@ -43,6 +39,31 @@ internal static class AccessRules
         }
     }
 
+    /// <param name="current">The service that the spec updates, or <c>null</c>.</param>
+    /// <exception cref="ControlException">400: the spec opens something without saying so, or a label is a mistake.</exception>
+    internal static void EnsureProtected(StoreView view, ServiceSpec spec, Service? current)
+    {
+        var before = current?.Spec ?? new();
+        Refuse(view.ProtectionAround(spec, current).RefusalOfChange(spec, before));
+        if (AccessLabels.SecretOf(spec) != AccessLabels.SecretOf(before) && DoubtOfUsers(view, spec) is { } doubt)
+        {
+            Refuse($"label {AccessLabels.SiteUsers}: {doubt}");
+        }
+    }
+
+    /// <summary>A deployment asks when it has rehearsed all its changes, because it may give the neighbours their labels too.</summary>
+    /// <param name="pruned">The ids of services that are about to be removed.</param>
+    /// <exception cref="ControlException">400: another service would stay open on a host that the spec begins to guard.</exception>
+    internal static void EnsureNoOpenNeighbour(StoreView view, ServiceSpec spec, ServiceSpec? current, params IEnumerable<string> pruned)
+    {
+        var others = SiteCatalog.ServicesOf(view).Where(other => other.UniqueName != spec.Annotations.Name && !pruned.Contains(other.Id));
+        Refuse(Protection.RefusalOfNeighbours(spec, current ?? new(), others.Select(other => other.Spec)));
+    }
+
+    /// <summary>Returns why the users of a site are probably not those that were meant, or <c>null</c>.</summary>
+    internal static string? DoubtOfUsers(StoreView view, ServiceSpec spec) =>
+        view.Secrets.FindByName(AccessLabels.SecretOf(spec) ?? "") is { } secret ? UsersFile.DoubtOf(secret) : null;
+
     /// <summary>Returns why a site that asks for passwords is closed, or <c>null</c>.</summary>
     internal static string? ProblemOfUsers(StoreView view, ServiceSpec spec) =>
         SiteLabels.Find(spec)?.Guard?.UsersSecret is [_, ..] name ? UsersFile.ProblemOf(view.Secrets.FindByName(name), name) : null;
@@ -50,7 +71,7 @@ internal static class AccessRules
     /// <exception cref="ControlException">400: as the leader, the node would ignore the labels that services have.</exception>
     internal static void EnsurePromotable(StoreView view, Node node)
     {
-        if (IsOlder(node) && view.Services.In(Protected).FirstOrDefault() is { } service)
+        if (IsOlder(node) && view.ProtectedServices().FirstOrDefault() is { } service)
         {
             throw ControlException.Invalid(
                 $"node {node.Description.Hostname} is too old to keep service {service.UniqueName} private as a manager: upgrade it first"
@@ -63,6 +84,14 @@ internal static class AccessRules
         view
             .Nodes.Where(IsOlder)
             .Where(node => node.Spec.Role == NodeRole.Manager || node.Role == NodeRole.Manager || node.Status.State != NodeState.Down);
+
+    private static void Refuse(string? reason)
+    {
+        if (reason is not null)
+        {
+            throw ControlException.Invalid(reason);
+        }
+    }
 
     private static bool IsOlder(Node node) => node.Description is { LimitsAccess: false, EngineVersion.Length: > 0 };
 }

@@ -13,6 +13,8 @@ internal static class SiteCatalog
 
     internal static ClusterProxy SettingsOf(StoreView view) => view.Cluster?.Proxy ?? new ClusterProxy();
 
+    internal static IEnumerable<Service> ServicesOf(StoreView view) => view.Services.In(Sites);
+
     /// <summary>Returns all sites, oldest first.</summary>
     internal static IEnumerable<Site> SitesOf(StoreView view) =>
         view

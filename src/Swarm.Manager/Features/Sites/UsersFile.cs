@@ -32,6 +32,15 @@ internal static partial class UsersFile
         }
     }
 
+    /// <summary>
+    /// Returns why a secret that can be read probably says something else than was meant, or <c>null</c>. A site that has it already
+    /// stays in service.
+    /// </summary>
+    internal static string? DoubtOf(Secret secret) =>
+        ProblemOf(secret, secret.Annotations.Name) is null && Read(secret).Doubts is [var first, ..]
+            ? $"secret {secret.Annotations.Name}: {first}"
+            : null;
+
     /// <summary>Returns the users with their hashes, or none if the secret has a problem.</summary>
     internal static ImmutableArray<SiteUser> Hash(Secret secret)
     {
@@ -42,13 +51,13 @@ internal static partial class UsersFile
 
         return
         [
-            .. from user in Read(secret)
+            .. from user in Read(secret).Users
             select new SiteUser { Name = user.Key, Hash = SiteUser.HashOf(secret.Id, user.Key, Encoding.UTF8.GetBytes(user.Value)) },
         ];
     }
 
     /// <summary>Returns the password of each name.</summary>
-    private static SortedDictionary<string, string> Read(Secret secret)
+    private static (SortedDictionary<string, string> Users, List<string> Doubts) Read(Secret secret)
     {
         var (file, users) = (secret.Annotations.Name, new SortedDictionary<string, string>(StringComparer.Ordinal));
         if (secret.Templating is not null)
@@ -57,7 +66,11 @@ internal static partial class UsersFile
         }
 
         using var content = new MemoryStream(secret.Data);
-        foreach (var (index, line) in TextFile.Read(content, file).ReplaceLineEndings("\n").Split('\n').Index())
+        var lines = ComposedText.Of(TextFile.Read(content, file)).ReplaceLineEndings("\n").Split('\n');
+        var (doubts, headings) = (new List<string>(), new List<string>());
+
+        // Files that were joined each bring their byte order mark.
+        foreach (var (index, line) in lines.Select(line => line.TrimStart('\uFEFF')).Index())
         {
             if (line.Trim() is "" or ['#', ..])
             {
@@ -82,6 +95,21 @@ internal static partial class UsersFile
             }
 
             users.Add(parts[0], parts[1]);
+            if (Heading().IsMatch(line))
+            {
+                headings.Add(parts[0]);
+            }
+
+            if (DoubtOf(line, parts[0], parts[1]) is { } doubt)
+            {
+                doubts.Add($"line {index + 1}: {doubt}");
+            }
+        }
+
+        // Anybody can guess such a login.
+        if (headings.Count < users.Count)
+        {
+            headings.ForEach(name => users.Remove(name));
         }
 
         if (users.Count is 0 or > MaxUsers)
@@ -89,8 +117,31 @@ internal static partial class UsersFile
             throw new TextFileException(file, line: null, $"expected 1 to {MaxUsers} lines of name:password");
         }
 
-        return users;
+        return (users, doubts);
     }
+
+    private static string? DoubtOf(string line, string name, string password) =>
+        line switch
+        {
+            _ when Heading().IsMatch(line) => "it looks like a heading: remove it, or begin it with #",
+            _ when new[] { line.Trim(), name, password }.Any(Quoted().IsMatch) => "quotes would be part of the login: remove them",
+            _ when Comment().IsMatch(password) => "a comment would be part of the password: give it a line of its own",
+            _ when Invisible().IsMatch(name + password) => "it has an invisible character: type the line again",
+            _ => null,
+        };
+
+    [GeneratedRegex(@"^\W*(user|login|(user|login)?[ _-]?name)s?\W*:\W*(pass(word|wd|phrase)?|pwd?)s?\W*\z", RegexOptions.IgnoreCase)]
+    private static partial Regex Heading();
+
+    [GeneratedRegex(@"^[""'`„\p{Pi}].*[""'`\p{Pi}\p{Pf}][,;]?\z")]
+    private static partial Regex Quoted();
+
+    [GeneratedRegex(@"\s(#|//)")]
+    private static partial Regex Comment();
+
+    /// <summary>Some scripts need the two joiners.</summary>
+    [GeneratedRegex(@"[\p{Cc}\p{Cf}\u00A0-[\u200C\u200D]]")]
+    private static partial Regex Invisible();
 
     /// <summary>
     /// The forms $ID$ of crypt(5), also with the doubled signs of compose files; {SCHEME} of RFC 2307; and REALM:MD5 of htdigest.

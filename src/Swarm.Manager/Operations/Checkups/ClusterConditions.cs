@@ -57,7 +57,7 @@ public sealed class ClusterConditions(IObjectStore store, ConditionBoard conditi
         board.Replace(KeptTasks.Topic, KeptTasks.Conditions(view));
         board.Replace("mtu", DifferentMtus(view));
         board.Replace("role", view.Nodes.Where(node => node.Spec.Role != node.Role).Select(PendingRole));
-        board.Replace(Sites.AccessWarnings.Topic, Sites.AccessWarnings.Conditions(view));
+        board.Replace(Sites.AccessConditions.Topic, Sites.AccessConditions.Of(view));
         board.Replace("site certificate", FailedOrders(view));
     }
 

@@ -29,7 +29,7 @@ internal static class RollbackNeeds
         && NetworkNeeds.Requested(spec).All(network => view.Networks.Find(network.Target) is not null);
 
     /// <summary>Returns why the cluster cannot go back to a spec by itself, or <c>null</c>.</summary>
-    internal static string? ObstacleOf(StoreView view, ServiceSpec current, ServiceSpec target)
+    internal static string? ObstacleOf(StoreView view, Service service, ServiceSpec target)
     {
         if (!AreMet(view, target))
         {
@@ -37,12 +37,12 @@ internal static class RollbackNeeds
         }
 
         // A service that is too large either way is better off with the spec that has worked.
-        if (SpecSize.IsExceededBy(target) && !SpecSize.IsExceededBy(current))
+        if (SpecSize.IsExceededBy(target) && !SpecSize.IsExceededBy(service.Spec))
         {
             return $"the previous spec has more than {SpecSize.MaxBytes >> 10} KiB";
         }
 
-        return MisfitOf(current, target);
+        return MisfitOf(service.Spec, target) ?? view.OpenedByRollback(service, target);
     }
 
     /// <summary>Returns why a label that the rollback keeps does not fit the rest of its spec, or <c>null</c>.</summary>
@@ -50,7 +50,7 @@ internal static class RollbackNeeds
     {
         if (AccessLabels.In(current).Any() && ProblemOf(current) is null)
         {
-            return ProblemOf(target) ?? OpenEntrances.AddedBy(target, current);
+            return ProblemOf(target);
         }
 
         // Older managers stored labels unchecked, and a rollback may restore those.

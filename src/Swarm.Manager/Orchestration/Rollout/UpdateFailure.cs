@@ -148,7 +148,7 @@ internal static class UpdateFailure
             rollback = SpecChanges.MakeRevision(back.Spec, target) ? rollback with { To = 0 } : rollback;
         }
 
-        if (RollbackNeeds.ObstacleOf(view, paused.Spec, target) is { } obstacle)
+        if (RollbackNeeds.ObstacleOf(view, paused, target) is { } obstacle)
         {
             return paused.With(paused.Update! with { CauseText = $"{update.CauseText}; {obstacle}, so it cannot be rolled back" });
         }

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Text;
 using Swarm.Manager.Control;
 using Swarm.Manager.Dispatch;
-using Swarm.Manager.Features;
 using Swarm.Manager.Requests;
 using Swarm.Manager.Sites;
 using Swarm.Model;
@@ -11,7 +10,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Tests.Sites;
 
 /// <summary>Which labels of private sites and ports the managers accept, and what they send to the nodes.</summary>
-public sealed class AccessRequestTests
+public sealed partial class AccessRequestTests
 {
     private const string Private = "swarm.http=a.test;swarm.http.users=staff";
 
@@ -79,9 +78,15 @@ public sealed class AccessRequestTests
 
     [Theory]
     [InlineData("swarm.http=http://a.test", false, Private, false, "passwords would be sent to http://a.test")]
-    [InlineData("a=b", true, Private, false, "it publishes port 80, which swarm.http.users would not protect")]
-    [InlineData("swarm.http=a.test", true, Private, false, "it publishes port 80")]
-    [InlineData("swarm.http=a.test", false, "swarm.ingress.allow=10.0.0.1", true, "it is a site, which swarm.ingress.allow would not")]
+    [InlineData("a=b", true, Private, false, "port 8080/tcp leads past the protection of swarm.http.users")]
+    [InlineData("swarm.http=a.test", true, Private, false, "port 8080/tcp leads past")]
+    [InlineData(
+        "swarm.http=a.test",
+        false,
+        "swarm.ingress.allow=10.0.0.1",
+        true,
+        "a.test leads past the protection of swarm.ingress.allow"
+    )]
     public async Task Rollback_that_would_lead_past_the_protection_is_refused(
         string first,
         bool had,
@@ -101,6 +106,7 @@ public sealed class AccessRequestTests
     [Theory]
     [InlineData("swarm.ingress.allow=10.0.0.1", "a=b", new[] { 8080 })]
     [InlineData("swarm.http=a.test", "swarm.http=a.test;swarm.http.allow=10.0.0.1", new[] { 8080 })]
+    [InlineData("swarm.ingress.allow=10.0.0.1", "swarm.ingress.allow=none", new[] { 8080 })]
     [InlineData("a=b", "a=b", new[] { 5432, 8080 })]
     public void Port_that_an_update_still_keeps_is_closed_when_the_protection_changes(string before, string after, int[] open)
     {
@@ -131,6 +137,14 @@ public sealed class AccessRequestTests
     [InlineData("ann:", "expected name:password")]
     [InlineData(":hunter2", "expected name:password")]
     [InlineData("ann:x\nann:hunter2", "an earlier line has the same name")]
+    [InlineData("name:password\nann:hunter2", "line 1: it looks like a heading")]
+    [InlineData("ann:hunter2\nUser name: Password", "line 2: it looks like a heading")]
+    [InlineData("ann:\"hunter2\"", "quotes would be part")]
+    [InlineData("'ann:hunter2'", "quotes would be part")]
+    [InlineData("ann:“hunter2”", "quotes would be part")]
+    [InlineData("ann:hunter2 # since May", "a comment would be part")]
+    [InlineData("ann:hunter2\uFEFFbo:tea", "an invisible character")]
+    [InlineData("ann\u200B:hunter2", "an invisible character")]
     [InlineData("# ann:hunter2", "expected 1 to 200 lines")]
     public async Task Users_that_cannot_be_read_are_refused_without_a_quotation(string users, string reason)
     {
@@ -150,10 +164,28 @@ public sealed class AccessRequestTests
     }
 
     [Fact]
+    public void Files_that_were_joined_have_the_users_of_both()
+    {
+        var joined = Staff("\uFEFFann:tea\r\n\uFEFF# guests\r\n\uFEFFbo:it's#1\r\n"u8.ToArray());
+        Assert.Equal(["ann", "bo"], UsersFile.Hash(joined).Select(user => user.Name));
+    }
+
+    [Theory]
+    [InlineData("cafe\u0301 a\u0308", "café ä")]
+    [InlineData("e\u0323\u0302 \u0438\u0306 \u03B1\u0301", "ệ й ά")]
+    [InlineData("\u304B\u3099 \u1112\u1161\u11AB\u1100\u1173", "が 한그")]
+    [InlineData("\u0301q\u0301 é 😀", "\u0301q\u0301 é 😀")]
+    public void Accents_are_joined_with_their_letters(string written, string meant) =>
+        Assert.Equal(
+            SiteUser.HashOf("id", meant, Encoding.UTF8.GetBytes(meant)),
+            UsersFile.Hash(Staff(Encoding.UTF8.GetBytes($"{written}:{written}")))[0].Hash
+        );
+
+    [Fact]
     public async Task Nodes_get_no_password_and_an_older_one_finds_neither_the_tasks_nor_the_ports()
     {
         await CreateAsync(Staff("ann:hunter2"u8.ToArray()));
-        await _services.CreateAsync(Spec($"{Private};swarm.ingress.allow=10.0.0.0/8"), default);
+        await _services.CreateAsync(WithPort(Spec($"{Private};swarm.ingress.allow=10.0.0.0/8"), PublishMode.Ingress), default);
         var sent = new ProxyFeed(_store.View).Current;
         Assert.Equal(-1, Codec.Serialize(sent).AsSpan().IndexOf("hunter2"u8));
         var site = Assert.Single(sent.Sites);
@@ -184,13 +216,13 @@ public sealed class AccessRequestTests
         await _store.CommitAsync(new StoreTransaction().Delete(_store.View.Secrets.Find(secret.Id)!), default);
         Assert.True(feed.IsAffectedBy(await watch.Commits.ReadAsync()) && feed.Update(_store.View));
         Assert.Equal(("staff", 0), (feed.Current.Sites[0].Guard!.UsersSecret, feed.Current.Sites[0].Guard!.Users.Length));
-        Assert.Contains("is closed: secret not found: staff", Assert.Single(AccessWarnings.Conditions(_store.View)).Message);
+        Assert.Contains("is closed: secret not found: staff", Assert.Single(AccessConditions.Of(_store.View)).Message);
     }
 
     [Theory]
     [InlineData("swarm.http=a.test", "swarm.http=a.test;swarm.http.allow=10.0.0.1", "10.0.0.1")]
     [InlineData("swarm.http=a.test;swarm.http.allow=0.0.0.0/0", "swarm.http=a.test;swarm.http.allow=10.0.0.1", "10.0.0.1")]
-    [InlineData("swarm.http=a.test;swarm.http.allow=10.0.0.1", "swarm.http=a.test", "10.0.0.1")]
+    [InlineData("swarm.http=a.test;swarm.http.allow=10.0.0.1", "swarm.http=a.test;swarm.http.allow=none", "10.0.0.1")]
     public async Task Rollback_never_opens_a_site(string first, string second, string allowed)
     {
         await _services.CreateAsync(Spec(first), default);
@@ -199,16 +231,6 @@ public sealed class AccessRequestTests
         await _services.RollbackAsync("shop", Shop.Meta.Version, default);
         Assert.Equal(("busybox", allowed), (Shop.Spec.Task.Container.Image, Shop.Spec.Annotations.Labels[AccessLabels.SiteAllow]));
     }
-
-    [Theory]
-    [InlineData("swarm.http=a.test", Private, "no longer asks for a password")]
-    [InlineData("swarm.http=a.test", "swarm.http=a.test;swarm.http.allow=10.0.0.1", "the site is now open to all addresses")]
-    [InlineData("a=b", "swarm.ingress.allow=10.0.0.1", "the published ports are now open to all addresses")]
-    [InlineData(Private, Private, "port 8080 leads to the private site without its protection")]
-    [InlineData("swarm.http.allow=10.0.0.1", "a=b", "has no effect without swarm.http")]
-    [InlineData("swarm.ingress.alow=10.0.0.1", "a=b", "did you mean swarm.ingress.allow?")]
-    public void Update_says_what_is_less_private_than_it_seems(string labels, string before, string warning) =>
-        Assert.Contains(warning, Assert.Single(LabelFeatures.Warnings(WithPort(Spec(labels), PublishMode.Ingress), Spec(before))));
 
     private static Secret Staff(byte[] data) =>
         new()
