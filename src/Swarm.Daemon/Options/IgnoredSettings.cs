@@ -8,7 +8,7 @@ internal static class IgnoredSettings
     private static readonly string[] Sizes = ["ReservedSpace", "KeepStorage", "MaxUsedSpace", "MinFreeSpace"];
 
     /// <summary>The switches whose remark says that they are always on.</summary>
-    private static readonly string[] AlwaysOn = ["live-restore", "raw-logs", "ip-forward-no-drop"];
+    private static readonly string[] AlwaysOn = ["live-restore", "raw-logs"];
 
     /// <summary>Returns a sentence for each key inside an object that nothing reads. None quotes a value.</summary>
     internal static IEnumerable<string> InObjects(IReadOnlyList<(string Key, JsonElement Value)> settings)
