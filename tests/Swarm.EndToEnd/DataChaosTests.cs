@@ -16,6 +16,7 @@ public sealed class DataChaosTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
+    [Trait(Needs.Name, Needs.Night)]
     public async Task Power_cuts_lose_commits_of_postgres_only_without_synchronous_commit()
     {
         var example = Path.GetFullPath("../../../../../chaos/examples/postgres", AppContext.BaseDirectory);
@@ -95,10 +96,12 @@ public sealed class DataChaosTests : IDisposable
         Task.WhenAll(ScoreAsync("pay-twice", " stored more than once"), ScoreAsync("transfer", "another total than 10000"));
 
     [Fact]
+    [Trait(Needs.Name, Needs.Night)]
     public Task Gallery_finds_a_broken_migration_and_a_pool_that_stays_broken() =>
         Task.WhenAll(ScoreAsync("migration", "no such column: name"), ScoreAsync("dead-pool", "no recovery within"));
 
     [Fact]
+    [Trait(Needs.Name, Needs.Night)]
     public Task Gallery_finds_damage_that_spreads() =>
         Task.WhenAll(
             ScoreAsync("crashing-pool", "add `may-exit: [web]`"),
@@ -106,14 +109,17 @@ public sealed class DataChaosTests : IDisposable
         );
 
     [Fact]
+    [Trait(Needs.Name, Needs.Night)]
     public Task Gallery_finds_pages_that_are_worse_than_in_the_baseline() =>
         Task.WhenAll(ScoreAsync("lost-route", "status 404, but the baseline had 200"), ScoreAsync("bypassed-cache", "a response takes"));
 
     [Fact]
+    [Trait(Needs.Name, Needs.Night)]
     public Task Gallery_finds_damage_that_the_next_fault_would_repair_or_excuse() =>
         Task.WhenAll(ScoreAsync("stuck-list", "reads failed: status 503"), ScoreAsync("fatal-timeout", "add `may-exit: [web]`"));
 
     [Fact]
+    [Trait(Needs.Name, Needs.Night)]
     public Task Gallery_finds_a_start_without_the_database_and_an_error_that_is_kept() =>
         Task.WhenAll(ScoreAsync("early-start", "no recovery within"), ScoreAsync("cached-error", "no recovery within"));
 

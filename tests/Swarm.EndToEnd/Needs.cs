@@ -11,6 +11,9 @@ internal static class Needs
     /// </summary>
     public const string Native = "Native";
 
+    /// <summary>The test is too long for CI. It runs in .ci/nightly, and when it is named.</summary>
+    public const string Night = "Night";
+
     /// <summary>The test needs the SDK, the repository, a browser or an interpreter, which a virtual machine does not have.</summary>
     public const string Tools = "Tools";
 }

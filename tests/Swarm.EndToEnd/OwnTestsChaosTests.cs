@@ -16,6 +16,7 @@ public sealed class OwnTestsChaosTests : PytestExample
         "kind: command, command: 'for i in $(seq $((8 * $(nproc)))); do (while kill -0 $PPID; do :; done) >/dev/null 2>&1 & done'";
 
     [Fact]
+    [Trait(Needs.Name, Needs.Night)]
     public async Task Tests_count_during_a_fault_only_on_request_and_the_printed_command_repeats_it()
     {
         var plan = await RunAsync(0, "swarm chaos suggest compose.yaml > plan.yaml; swarm chaos plan plan.yaml | grep 'pause service ads'");

@@ -18,6 +18,7 @@ public sealed partial class MountSpellingTests : ProjectLab
         [new(Directory.CreateDirectory($"{Folder}/server").FullName, "/mnt/server", IsReadOnly: false)];
 
     [Fact]
+    [Trait(Needs.Name, Needs.Night)]
     public async Task Written_file_stays_with_its_service_however_its_mount_is_spelt()
     {
         await PrepareAsync();
