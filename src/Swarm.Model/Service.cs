@@ -81,6 +81,13 @@ public sealed record Service : VersionedRecord, IStoreObject
     [Key(18)]
     public ImmutableArray<string> SplitSources { get; init; } = [];
 
+    /// <summary>
+    /// The ports that pass the firewalls of the nodes, because an earlier version has published them. While it is <c>null</c>, those are
+    /// all allocated ones. It is not in <see cref="Endpoint"/>, which an older leader writes anew.
+    /// </summary>
+    [Key(19)]
+    public ImmutableArray<PortConfig>? EarlierPorts { get; init; }
+
     /// <summary>A service being removed releases its name immediately.</summary>
     [IgnoreMember]
     public string? UniqueName => PendingDelete ? null : Spec.Annotations.Name;
@@ -314,10 +321,6 @@ public sealed record ServiceEndpoint : VersionedRecord
 
     [Key(2)]
     public ImmutableArray<VirtualIp> VirtualIps { get; init; } = [];
-
-    /// <summary>Those of <see cref="Ports"/> that obey the firewalls of the nodes. Earlier versions have published the others.</summary>
-    [Key(3)]
-    public ImmutableArray<PortConfig> GuardedPorts { get; init; } = [];
 }
 
 [MessagePackObject]

@@ -184,7 +184,7 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     [Key(36), Shared]
     public string ExpectedStorage { get; init; } = "";
 
-    /// <summary>The ports of the task's own node that obey its firewall, like <see cref="ServiceEndpoint.GuardedPorts"/>.</summary>
+    /// <summary>The ports of the task's own node that obey its firewall. Earlier versions had none.</summary>
     [Key(37)]
     public ImmutableArray<PortConfig> GuardedPorts { get; init; } = [];
 

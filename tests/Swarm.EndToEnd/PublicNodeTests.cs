@@ -19,7 +19,7 @@ public sealed class PublicNodeTests : IAsyncDisposable
         await _lab.UpAsync(managers: 1, workers: 1);
         await _lab.ExpectAsync("swarm network encryption", "auto: ", "all nodes have private addresses");
         await _lab.RefuseAsync("swarm network encryption yes", "expected auto, on or off");
-        await _lab.RunAsync($"lab shell w1 -- nft '{Policy}'");
+        await _lab.RunAsync($"lab shell w1 nft '{Policy}'");
         await _lab.ExpectAsync("on w1 create -p 9000:80 busybox true", "9000/tcp only if the firewall of the host allows it");
         const string line = "nft insert rule inet owner input tcp dport 8080 accept";
         await _lab.RunAsync("swarm service create -q --name web --constraint node.hostname==m1 busybox httpd -f -h /etc");
@@ -31,20 +31,20 @@ public sealed class PublicNodeTests : IAsyncDisposable
         await _lab.ExpectAsync(Visit("m1"), "localhost");
         await _lab.RefuseAsync(Visit("w1"));
         await _lab.ExpectAsync("swarm doctor --all || true", "8080/tcp is closed to m1", "w1 reaches 8080/tcp");
-        await _lab.RunAsync($"lab shell w1 -- {line}");
+        await _lab.RunAsync($"lab shell w1 {line}");
         await _lab.ExpectAsync(Visit("w1"), "localhost");
 
         await _lab.RunAsync("swarm network encryption on");
         await _lab.ExpectAsync("swarm doctor || true", "not encrypted yet", "no datagram of m1 reaches node w1", "UDP port 4790");
         await _lab.ExpectAsync(Visit("w1"), "localhost");
-        await _lab.RunAsync("lab shell w1 -- nft 'flush chain inet owner input; add rule inet owner input udp dport != 4789 accept'");
-        await _lab.RunAsync("lab shell w1 -- nft add rule inet owner input meta l4proto tcp accept");
+        await _lab.RunAsync("lab shell w1 nft 'flush chain inet owner input; add rule inet owner input udp dport != 4789 accept'");
+        await _lab.RunAsync("lab shell w1 nft add rule inet owner input meta l4proto tcp accept");
         await _lab.ExpectAsync("swarm network encryption", "on: traffic between the nodes is encrypted");
         await _lab.ExpectAsync(Visit("w1"), "localhost");
 
-        await _lab.RunAsync("lab shell w1 -- nft delete table inet owner");
+        await _lab.RunAsync("lab shell w1 nft delete table inet owner");
         await _lab.ExpectAsync("swarm network encryption off", "off: ", "trusted");
-        await _lab.ExpectAsync("lab shell w1 -- ss -Hlun sport = :4790 | wc -l", "0");
+        await _lab.ExpectAsync("lab shell w1 ss -Hlun sport = :4790 | wc -l", "0");
         await _lab.ExpectAsync(Visit("w1"), "localhost");
     }
 

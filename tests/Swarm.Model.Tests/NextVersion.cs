@@ -73,9 +73,12 @@ public sealed record Service : VersionedRecord
     public ImmutableArray<string> SplitSources { get; init; } = [];
 
     [Key(19)]
-    public string Owner { get; init; } = "nobody";
+    public ImmutableArray<PortConfig>? EarlierPorts { get; init; }
 
     [Key(20)]
+    public string Owner { get; init; } = "nobody";
+
+    [Key(21)]
     public ImmutableSortedDictionary<string, long> Budget { get; init; } =
         ImmutableSortedDictionary<string, long>.Empty.WithComparers(StringComparer.Ordinal);
 }

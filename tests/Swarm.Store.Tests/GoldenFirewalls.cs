@@ -24,11 +24,7 @@ internal static class GoldenFirewalls
                     Firewall = new() { Kind = FirewallKind.Ufw, Chain = "ip filter INPUT" },
                 },
             },
-            new Service
-            {
-                Id = "service1",
-                Endpoint = new() { Ports = [Port], GuardedPorts = [Port] },
-            },
+            new Service { Id = "service1", EarlierPorts = [Port] },
             new SwarmTask { Id = "task1", GuardedPorts = [Port with { PublishMode = PublishMode.Host }] },
         ];
 }

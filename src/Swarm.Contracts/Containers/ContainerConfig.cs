@@ -68,7 +68,7 @@ public sealed record ContainerCreateRequest : ContainerConfig
     public HostConfig? HostConfig { get; init; }
     public NetworkingConfig? NetworkingConfig { get; init; }
 
-    /// <summary>Not in the API: the ports of a task, such as 80/tcp, that obey the host's firewall. <c>null</c> stands for all.</summary>
+    /// <summary>Not in the API: the ports of a task, such as 8080:80/tcp, that obey the host's firewall. <c>null</c> means all.</summary>
     internal IReadOnlyList<string>? GuardedPorts { get; init; }
 }
 

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.RegularExpressions;
 using Swarm.Model;
 using Swarm.Networking.Bridge;
+using Swarm.Networking.Firewalls;
 using Swarm.Rpc.Work;
 
 namespace Swarm.Checkups;
@@ -16,8 +17,7 @@ internal static partial class FirewallChecks
     private const string Topic = "firewall",
         Firewalld = "inet firewalld";
 
-    private const string PortsPattern = @"(?<protocol>tcp|udp|sctp) dport (\{ )?((?<range>[0-9]{1,5}(-[0-9]{1,5})?),? )+(\} )?",
-        RefusalPattern = @"(counter (packets \d+ bytes \d+ )?)?(drop|reject|(# )?xt[ _](target ""?)?REJECT)\b";
+    private const string PortsPattern = @"(?<protocol>tcp|udp|sctp) dport (\{ )?((?<range>[0-9]{1,5}(-[0-9]{1,5})?),? )+(\} )?";
 
     /// <param name="rules">Output of `nft list ruleset`, or `null` if it cannot be read.</param>
     /// <param name="ports">Ports, such as 4789/udp, that other machines must reach.</param>
@@ -121,7 +121,8 @@ internal static partial class FirewallChecks
             .Select(chain => chain.Groups["name"].Value)
             .FirstOrDefault();
 
-    private static bool Drops(Match chain) => chain.Groups["policy"].Value == "drop" || RefusalOfAll().IsMatch(chain.Groups["rules"].Value);
+    private static bool Drops(Match chain) =>
+        chain.Groups["policy"].Value == "drop" || ListedRules.RefusalOfAll().IsMatch(chain.Groups["rules"].Value);
 
     private static string Forwarding(string name, string chain, string bridge)
     {
@@ -166,12 +167,11 @@ internal static partial class FirewallChecks
     [GeneratedRegex(@"chain (?<name>\S+) \{\s+type filter hook (?<hook>\w+) [^;]*; policy (?<policy>\w+);(?<rules>(\n\t\t.*)*)")]
     private static partial Regex BaseChain();
 
-    /// <summary>Matches a rule without a condition that drops or rejects. Without libxtables, nft prints the target of iptables.</summary>
-    [GeneratedRegex(@"^\s*" + RefusalPattern, RegexOptions.Multiline)]
-    private static partial Regex RefusalOfAll();
-
     /// <summary>Matches a rule that refuses ports without a further condition, or that accepts them with any.</summary>
-    [GeneratedRegex($@"^\s*(meta l4proto \w+ )?{PortsPattern}{RefusalPattern}|{PortsPattern}.*(?<accepts>accept)", RegexOptions.Multiline)]
+    [GeneratedRegex(
+        $@"^\s*(meta l4proto \w+ )?{PortsPattern}{ListedRules.RefusalPattern}|{PortsPattern}.*(?<accepts>accept)",
+        RegexOptions.Multiline
+    )]
     private static partial Regex VerdictOnPorts();
 
     /// <summary>Matches numbers, except the values of counters.</summary>

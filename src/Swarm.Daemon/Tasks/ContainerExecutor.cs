@@ -72,7 +72,7 @@ internal sealed class ContainerExecutor(
             request = request with
             {
                 HostConfig = request.HostConfig with { Mounts = mounts },
-                GuardedPorts = [.. task.GuardedPorts.Select(TaskContainer.KeyOf)],
+                GuardedPorts = [.. task.GuardedPorts.Select(port => $"{port.PublishedPort}:{TaskContainer.KeyOf(port)}")],
             };
             request = new StatefulTasks(engine, projects, survey.Storage).Complete(
                 task,

@@ -39,7 +39,7 @@ public static class PortRequests
     internal static ImmutableArray<PublishedPort> Of(Records.ContainerRecord record) =>
         [.. Of(record.Config, record.HostConfig).Select(port => port with { IsGuarded = record.GuardedPorts.Contains(KeyOf(port)) })];
 
-    internal static string KeyOf(PublishedPort port) => $"{port.ContainerPort}/{port.Protocol}";
+    internal static string KeyOf(PublishedPort port) => $"{port.HostPort}:{port.ContainerPort}/{port.Protocol}";
 
     /// <summary>Says that the host's firewall decides about the ports that other machines could reach, if it drops by default.</summary>
     internal static IEnumerable<string> Notices(ImmutableArray<PublishedPort> ports, Model.NodeFirewall? firewall)

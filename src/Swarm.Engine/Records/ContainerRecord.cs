@@ -28,7 +28,7 @@ public sealed record ContainerRecord
     /// </summary>
     public IReadOnlyList<PrivateFile> PrivateFiles { get; init; } = [];
 
-    /// <summary>The container's ports, such as 80/tcp, that obey the host's firewall. Earlier versions had none.</summary>
+    /// <summary>The requested ports, such as 8080:80/tcp, that obey the host's firewall. Earlier versions had none.</summary>
     public IReadOnlyList<string> GuardedPorts
     {
         get;

@@ -54,14 +54,13 @@ internal sealed partial class AllocationLoop
             return null;
         }
 
-        if (
-            problem.Length == 0
-            && TryAllocate(service, networks, view, out problem) is { } endpoint
-            && !Codec.AreEqual(endpoint, service.Endpoint)
-        )
+        var endpoint = problem.Length == 0 ? TryAllocate(service, networks, view, out problem) : null;
+        var allocated = endpoint is null ? service : GuardedPorts.WithEndpoint(service, endpoint);
+        var hasOtherExceptions = allocated.EarlierPorts?.Length != service.EarlierPorts?.Length;
+        if (hasOtherExceptions || !Codec.AreEqual(allocated.Endpoint, service.Endpoint))
         {
             _touched.UnionWith(touched);
-            batch.Update(service with { Endpoint = endpoint });
+            batch.Update(allocated);
         }
 
         _endpoints[service.Id] = (service.Meta.Version, problem);
@@ -151,7 +150,6 @@ internal sealed partial class AllocationLoop
         {
             Spec = spec,
             Ports = ports,
-            GuardedPorts = GuardedPorts.After(service.Endpoint, ports),
             VirtualIps = addresses,
         };
     }

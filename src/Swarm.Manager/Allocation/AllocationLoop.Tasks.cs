@@ -59,7 +59,7 @@ internal sealed partial class AllocationLoop
                 task with
                 {
                     Networks = attachments,
-                    GuardedPorts = GuardedPorts.After(service.Endpoint, hostPorts),
+                    GuardedPorts = GuardedPorts.Among(hostPorts, service),
                     Status = task.Status with
                     {
                         State = TaskState.Pending,

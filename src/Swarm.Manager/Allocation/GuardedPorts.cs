@@ -6,11 +6,27 @@ namespace Swarm.Manager.Allocation;
 /// <summary>Decides which ports of a service obey the firewalls of the nodes: all but those of an earlier version.</summary>
 internal static class GuardedPorts
 {
-    /// <summary>Returns those of <paramref name="ports"/> that are new, or were guarded before.</summary>
-    internal static ImmutableArray<PortConfig> After(ServiceEndpoint before, IEnumerable<PortConfig> ports)
+    /// <summary>Returns those of <paramref name="ports"/> that the service has not had since an earlier version.</summary>
+    internal static ImmutableArray<PortConfig> Among(IEnumerable<PortConfig> ports, Service service)
     {
-        var earlier = before.Ports.Except(before.GuardedPorts).Select(KeyOf).ToHashSet();
+        var earlier = (service.EarlierPorts ?? service.Endpoint.Ports).Select(KeyOf).ToHashSet();
         return [.. ports.Where(port => !earlier.Contains(KeyOf(port)))];
+    }
+
+    /// <summary>Returns the service with a new endpoint. A port that is removed, or limited to some clients, loses its exception.</summary>
+    internal static Service WithEndpoint(Service service, ServiceEndpoint endpoint)
+    {
+        if (service.EarlierPorts is null && endpoint.Ports.IsEmpty)
+        {
+            return service with { Endpoint = endpoint };
+        }
+
+        var isLimited = AccessLabels.PortClientsOf(service.Spec) is not null;
+        return service with
+        {
+            Endpoint = endpoint,
+            EarlierPorts = isLimited ? [] : [.. endpoint.Ports.Except(Among(endpoint.Ports, service))],
+        };
     }
 
     /// <summary>Returns a sentence for each firewall of the nodes that decides about the ports that a specification adds.</summary>

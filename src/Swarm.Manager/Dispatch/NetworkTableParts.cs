@@ -163,7 +163,7 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
                 Ports = clients is null ? ports : [],
                 LimitedPorts = clients is null ? [] : ports,
                 AllowedClients = clients ?? [],
-                GuardedPorts = clients is null ? [.. ports.Intersect(service.Endpoint.GuardedPorts)] : [],
+                GuardedPorts = clients is null ? GuardedPorts.Among(ports, service) : [],
                 OpenPorts = open,
                 Stack = Network.Ingress ? "" : StackName.Of(service.Spec.Annotations.Labels),
                 LocalFirst = Network.Ingress && service.Spec.Annotations.Labels.GetValueOrDefault(Routing) == LocalFirst,

@@ -18,6 +18,7 @@ internal sealed partial class HostFirewall(
     LiveNetworks networks,
     SandboxStore sandboxes,
     PortRoutes routes,
+    HostLinks links,
     HostRules hostRules,
     OtherFirewalls others,
     ILogger logger
@@ -28,6 +29,9 @@ internal sealed partial class HostFirewall(
 
     /// <summary>Stays open between changes, because closing it can delay the next one (<see cref="NetlinkClosing"/>).</summary>
     private NetlinkSocket? _socket;
+
+    /// <summary>A repair does not list all links again, because each container that ends causes one.</summary>
+    private List<string>? _uplinks;
 
     /// <summary>Changes published ports. Reloads the whole table if the kernel refuses, as it does when the table is gone.</summary>
     public async Task ChangeAsync(IReadOnlyCollection<PortForward> withdrawn, IReadOnlyCollection<PortForward> published)
@@ -71,6 +75,7 @@ internal sealed partial class HostFirewall(
     {
         if (options.ManagesFirewall)
         {
+            _uplinks = null;
             KeepGuards();
             await others.AllowAsync(Links());
         }
@@ -85,6 +90,7 @@ internal sealed partial class HostFirewall(
         }
 
         KeepGuards();
+        hostRules.Tables.DeleteReturned();
         if (hostRules.Tables.IsDamaged(_rules.Id))
         {
             await ReloadAsync(CancellationToken.None);
@@ -105,8 +111,10 @@ internal sealed partial class HostFirewall(
     /// <summary>The tables that close come before those that open.</summary>
     private void KeepGuards()
     {
-        hostRules.Forwarding.Follow(Links());
-        hostRules.Gate.Follow(Links());
+        _uplinks ??= links.UplinkBridges();
+        List<string> inside = [.. Links().Except(_uplinks)];
+        hostRules.Forwarding.Follow(inside, _uplinks);
+        hostRules.Gate.Follow(inside);
     }
 
     private List<string> Links() =>

@@ -126,6 +126,14 @@ internal sealed class HostLinks(BridgeOptions options, NetworkNamespace host, Ro
         );
     }
 
+    /// <summary>Returns the bridges that lead to other machines, because a network card is one of their ports.</summary>
+    public List<string> UplinkBridges()
+    {
+        var links = route.Links();
+        var masters = links.Where(link => link.Kind is "" or "bond" or "team" or "vlan").Select(link => link.MasterIndex).ToHashSet();
+        return [.. links.Where(link => link.Kind == "bridge" && masters.Contains(link.Index)).Select(link => link.Name)];
+    }
+
     /// <summary>Returns the subnets that the host has addresses in or routes to.</summary>
     public List<IPNetwork> UsedSubnets() =>
         [

@@ -66,12 +66,18 @@ internal sealed partial class NetworkStack : IAsyncDisposable
         var routes = new PortRoutes(options, Networks);
         _tables = new HostTables(host, options.Conditions, _logger);
         OtherFirewalls = new OtherFirewalls(host, _tables, options.LinkName, options.Conditions, time);
-        var gate = new FirewallGate(_tables, new GateLink(host, _route, options.LinkName), OtherFirewalls, options.LinkName);
+        var gate = new FirewallGate(
+            _tables,
+            new GateLink(host, _route, options.LinkName),
+            OtherFirewalls,
+            options.Conditions,
+            options.LinkName
+        );
         var dropsTransit = options.ManagesFirewall && !options.ForwardsForOthers;
-        var forwarding = new Forwarding(host, _route, _tables, options.LinkName, options.RunFolder, dropsTransit);
+        var forwarding = new Forwarding(host, _tables, options.LinkName, options.RunFolder, dropsTransit);
         var hostRules = new HostRules(_tables, gate, forwarding);
-        _firewall = new HostFirewall(options, host, Networks, Sandboxes, routes, hostRules, OtherFirewalls, _logger);
         _links = new HostLinks(options, host, _route, forwarding);
+        _firewall = new HostFirewall(options, host, Networks, Sandboxes, routes, _links, hostRules, OtherFirewalls, _logger);
 
         var serviceRules = new Ingress(
             host,

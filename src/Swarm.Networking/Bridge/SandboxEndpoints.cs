@@ -147,8 +147,13 @@ internal sealed class SandboxEndpoints(
         {
             using var ns = NetworkNamespace.Open(sandboxes.NamespacePath(endpoint.ContainerId));
             using var inside = RouteSocket.In(ns);
-            inside.SetMtu(endpoint.LinkName, network.Link.Mtu);
-            network.Route.SetMtu(link.Name, network.Link.Mtu);
+
+            // The container may have renamed its link.
+            foreach (var inner in inside.Links().Where(inner => inner.Mac.Equals(endpoint.Mac)))
+            {
+                inside.SetMtu(inner.Name, network.Link.Mtu);
+                network.Route.SetMtu(link.Name, network.Link.Mtu);
+            }
         }
 
         AddToOverlay(network, endpoint);

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Swarm.Model;
 using Swarm.Networking.Netlink;
 using Swarm.Networking.Nftables;
 using static Swarm.Networking.Netlink.RouteConstants;
@@ -16,9 +17,10 @@ internal readonly record struct GuardedPort(string Protocol, int Number, bool IP
 /// Does nothing on a host without such rules. Owned by one loop.
 /// </summary>
 /// <param name="bridge">The default bridge, which tells the daemons of a namespace apart.</param>
-internal sealed class FirewallGate(HostTables tables, GateLink link, OtherFirewalls others, string bridge)
+internal sealed class FirewallGate(HostTables tables, GateLink link, OtherFirewalls others, ConditionBoard conditions, string bridge)
 {
-    private const string Hold = "hold",
+    private const string Topic = "firewall gate",
+        Hold = "hold",
         Admit = "admit",
         Ports = "ports",
         PortsAt = "ports_at";
@@ -34,6 +36,7 @@ internal sealed class FirewallGate(HostTables tables, GateLink link, OtherFirewa
 
     /// <summary>The ports in the kernel, or <c>null</c> if the tables are not written.</summary>
     private HashSet<GuardedPort>? _written;
+    private bool _hasFailed;
 
     /// <summary>Guards further ports of an owner. Call it before they are published.</summary>
     public void Add(string owner, IEnumerable<GuardedPort> ports) => Set(owner, ports.Concat(_byOwner.GetValueOrDefault(owner, [])));
@@ -42,31 +45,19 @@ internal sealed class FirewallGate(HostTables tables, GateLink link, OtherFirewa
     /// <exception cref="IOException">The kernel refuses the rules. The ports must not be published.</exception>
     public void Set(string owner, IEnumerable<GuardedPort> ports)
     {
-        var (before, now) = (_byOwner.GetValueOrDefault(owner, []), ports.ToHashSet());
-        if (before.SetEquals(now))
+        var now = ports.ToHashSet();
+        if (now.SetEquals(_byOwner.GetValueOrDefault(owner, [])) && !_hasFailed)
         {
             return;
         }
 
-        Note(now);
-        try
+        _byOwner.Remove(owner);
+        if (now.Count > 0)
         {
-            Update();
-        }
-        catch
-        {
-            Note(before);
-            throw;
+            _byOwner.Add(owner, now);
         }
 
-        void Note(HashSet<GuardedPort> guarded)
-        {
-            _byOwner.Remove(owner);
-            if (guarded.Count > 0)
-            {
-                _byOwner.Add(owner, guarded);
-            }
-        }
+        Update();
     }
 
     /// <summary>Leaves the clients on these links alone, notices a new firewall, and restores the tables.</summary>
@@ -80,7 +71,7 @@ internal sealed class FirewallGate(HostTables tables, GateLink link, OtherFirewa
         }
         else if (_written is not null)
         {
-            link.Ensure();
+            EnsureLink();
         }
 
         Update();
@@ -95,6 +86,7 @@ internal sealed class FirewallGate(HostTables tables, GateLink link, OtherFirewa
         _written = null;
         Array.ForEach(Families, ipv6 => tables.Delete(TableOf(ipv6)));
         link.Delete();
+        conditions.Replace(Topic, []);
     }
 
     private HashSet<GuardedPort> Wanted() => [.. _byOwner.Values.SelectMany(ports => ports)];
@@ -102,6 +94,7 @@ internal sealed class FirewallGate(HostTables tables, GateLink link, OtherFirewa
     /// <summary>Written tables stay when the firewall stops, so that no port is open for a moment when it starts again.</summary>
     private void Update()
     {
+        _hasFailed = true; // until the kernel has accepted
         if (_written is not null)
         {
             Change(_written, Wanted());
@@ -110,6 +103,8 @@ internal sealed class FirewallGate(HostTables tables, GateLink link, OtherFirewa
         {
             Replace(Wanted());
         }
+
+        _hasFailed = false;
     }
 
     private void Change(HashSet<GuardedPort> before, HashSet<GuardedPort> now)
@@ -132,17 +127,47 @@ internal sealed class FirewallGate(HostTables tables, GateLink link, OtherFirewa
     private void Replace(HashSet<GuardedPort> ports)
     {
         _written = null;
-        link.Ensure();
-        foreach (var ipv6 in Families)
-        {
-            var what = $"lead published ports through the host's firewall, which needs the module nft_dup_ipv{(ipv6 ? 6 : 4)}";
-            tables.Replace(Elements(Rules(ipv6), ipv6, [], ports), what);
-        }
-
+        EnsureLink();
+        Array.ForEach(Families, ipv6 => Replace(ports, ipv6));
         _written = ports;
     }
 
-    private RuleBatch Rules(bool ipv6)
+    /// <summary>Without its module, the gate still closes the ports, and all other rules of the node keep working.</summary>
+    private void Replace(HashSet<GuardedPort> ports, bool ipv6)
+    {
+        const string what = "lead published ports through the host's firewall";
+        var module = ipv6 ? "nft_dup_ipv6" : "nft_dup_ipv4";
+        try
+        {
+            tables.Replace(Elements(Rules(ipv6, admits: true), ipv6, [], ports), what);
+            conditions.Clear(Topic, module);
+        }
+        catch (NetlinkException error) when (error.IsMissing)
+        {
+            tables.Replace(Elements(Rules(ipv6, admits: false), ipv6, [], ports), what);
+            Report(module, $"the kernel lacks {module}", "install a kernel with that module");
+        }
+    }
+
+    private void EnsureLink()
+    {
+        try
+        {
+            link.Ensure();
+            conditions.Clear(Topic, "link");
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            Report("link", error.Message, "remove the cause; the node keeps trying");
+        }
+    }
+
+    private void Report(string subject, string cause, string remedy) =>
+        conditions.Raise(
+            Condition.Failure(Topic, subject, $"new published ports stay closed even if the firewall allows them: {cause}", remedy)
+        );
+
+    private RuleBatch Rules(bool ipv6, bool admits)
     {
         var (family, destination, bytes, type) = ipv6 ? (FamilyInet6, 24, 16, SetShape.Address6) : (FamilyInet, 16, 4, SetShape.Address);
         var port = SetShape.Pair(SetShape.Protocol, SetShape.Port);
@@ -167,9 +192,11 @@ internal sealed class FirewallGate(HostTables tables, GateLink link, OtherFirewa
         foreach (var isGuarded in matches)
         {
             // The first translation of a connection is its only one, even if it changes nothing.
-            batch
-                .Rule(Hold, rule => isGuarded(rule).IsToLocalAddress().Load(NetworkHeader, destination, bytes).TranslateAddress(family))
-                .Rule(Admit, rule => isGuarded(rule).IsToLocalAddress().SendCopyVia(link.NextHop(ipv6)).Drop());
+            batch.Rule(Hold, rule => isGuarded(rule).IsToLocalAddress().Load(NetworkHeader, destination, bytes).TranslateAddress(family));
+            if (admits)
+            {
+                batch.Rule(Admit, rule => isGuarded(rule).IsToLocalAddress().SendCopyVia(link.NextHop(ipv6)).Drop());
+            }
         }
 
         return batch;
@@ -196,7 +223,7 @@ internal sealed class FirewallGate(HostTables tables, GateLink link, OtherFirewa
         new([.. port.Address?.GetAddressBytes() ?? [], .. PortKey.Of(port.Protocol, port.Number)]);
 
     /// <summary>The family inet cannot send a copy of a packet, so each family has a table.</summary>
-    private TableId TableOf(bool ipv6) => new(ipv6 ? FamilyInet6 : FamilyInet, HostTables.NameOf("gate_", bridge));
+    private TableId TableOf(bool ipv6) => new(ipv6 ? FamilyInet6 : FamilyInet, HostTables.NameOf(HostTables.OfGate, bridge));
 
     private RuleBatch BatchOf(bool ipv6) => new(TableOf(ipv6).Family, TableOf(ipv6).Name);
 }

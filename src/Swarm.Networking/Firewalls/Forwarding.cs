@@ -1,5 +1,4 @@
 using Swarm.Linux;
-using Swarm.Networking.Netlink;
 using Swarm.Networking.Nftables;
 using static Swarm.Networking.Netlink.RouteConstants;
 
@@ -11,7 +10,7 @@ namespace Swarm.Networking.Firewalls;
 /// </summary>
 /// <param name="folder">Has a file for each family that the daemon has turned on. Like the setting, it ends with a reboot.</param>
 /// <param name="drops">False if the owner filters forwarded packets.</param>
-internal sealed class Forwarding(NetworkNamespace host, RouteSocket route, HostTables tables, string bridge, string folder, bool drops)
+internal sealed class Forwarding(NetworkNamespace host, HostTables tables, string bridge, string folder, bool drops)
 {
     private const string Chain = "transit",
         Bridge = "bridge";
@@ -19,8 +18,9 @@ internal sealed class Forwarding(NetworkNamespace host, RouteSocket route, HostT
     private static readonly Family IPv4 = new(FamilyInet, "net/ipv4/ip_forward", "forwards-ipv4"),
         IPv6 = new(FamilyInet6, "net/ipv6/conf/all/forwarding", "forwards-ipv6");
 
-    private readonly TableId _table = new(FamilyInetTables, HostTables.NameOf("transit_", bridge));
+    private readonly TableId _table = new(FamilyInetTables, HostTables.NameOf(HostTables.OfTransit, bridge));
     private IReadOnlyList<string>? _links;
+    private IReadOnlyList<string> _uplinks = [];
 
     private sealed record Family(byte Number, string Setting, string File);
 
@@ -41,9 +41,11 @@ internal sealed class Forwarding(NetworkNamespace host, RouteSocket route, HostT
     }
 
     /// <summary>Leaves the packets from and to these links to the rules of their networks, and restores the table.</summary>
-    public void Follow(IReadOnlyList<string> links)
+    /// <param name="uplinks">The bridges that lead to other machines.</param>
+    public void Follow(IReadOnlyList<string> links, IReadOnlyList<string> uplinks)
     {
-        var isCurrent = _links?.SequenceEqual(links) == true;
+        var isCurrent = _links?.SequenceEqual(links) == true && _uplinks.SequenceEqual(uplinks);
+        _uplinks = uplinks;
         if (!isCurrent || tables.IsDamaged(_table))
         {
             Write(links);
@@ -88,7 +90,7 @@ internal sealed class Forwarding(NetworkNamespace host, RouteSocket route, HostT
         }
 
         // With br_netfilter, frames between two ports of a bridge pass this hook too.
-        foreach (var (uplink, family) in UplinkBridges().SelectMany(_ => guarded, ValueTuple.Create))
+        foreach (var (uplink, family) in _uplinks.SelectMany(_ => guarded, ValueTuple.Create))
         {
             batch.Rule(Chain, rule => rule.IsFamily(family.Number).IsFromLink(uplink).IsToLink(uplink, not: true).Drop());
         }
@@ -100,13 +102,5 @@ internal sealed class Forwarding(NetworkNamespace host, RouteSocket route, HostT
         }
 
         return batch;
-    }
-
-    /// <summary>Returns the bridges that lead to other machines, because a port is no link of a container or a virtual machine.</summary>
-    private IEnumerable<string> UplinkBridges()
-    {
-        var links = route.Links();
-        var masters = links.Where(link => link.Kind is not ("veth" or "tun")).Select(link => link.MasterIndex).ToHashSet();
-        return links.Where(link => link.Kind == Bridge && masters.Contains(link.Index)).Select(link => link.Name);
     }
 }

@@ -41,8 +41,7 @@ internal sealed class GateLink(NetworkNamespace host, RouteSocket route, string 
             Create();
         }
 
-        // The clients are not behind this link, so only the loose check passes them. udev resets it soon after a link appears.
-        host.Run(() => Sysctl.Set($"net/ipv4/conf/{Return}/rp_filter", "2"));
+        host.Run(Configure);
         var (entry, mac) = (route.FindLink(Entry)!.Index, route.FindLink(Return)!.Mac);
         var hops = FirewallGate.Families.Select(NextHop).ToList();
         route.Put([.. hops.Select(hop => new LinkEntry(LinkEntryKind.Neighbour, entry, mac, hop))]);
@@ -69,18 +68,22 @@ internal sealed class GateLink(NetworkNamespace host, RouteSocket route, string 
 
         // udev replaces a hardware address that the kernel has chosen.
         route.AddVeth(new VethPair(Entry, 0, Mtu, Return, Ipam.MacAddresses.Of(NextHop(ipv6: false))), null);
-        foreach (var link in Socket.OSSupportsIPv6 ? (string[])[Entry, Return] : [])
-        {
-            host.Run(() =>
-            {
-                const string generateNone = "1";
-                Sysctl.Set($"net/ipv6/conf/{link}/addr_gen_mode", generateNone);
-                Sysctl.Set($"net/ipv6/conf/{link}/accept_ra", "0");
-                Sysctl.Set($"net/ipv6/conf/{link}/disable_ipv6", "0");
-            });
-        }
-
+        host.Run(Configure);
         route.AddAddress(Return, AnyOwnAddress, IpAddresses.Bits(AnyOwnAddress.AddressFamily));
         route.SetUp(Return);
+    }
+
+    /// <summary>udev resets such settings soon after a link appears, and sysctl may do that for all links at any time.</summary>
+    private void Configure()
+    {
+        // The clients are not behind this link, so only the loose check passes them.
+        Sysctl.Set($"net/ipv4/conf/{Return}/rp_filter", "2");
+        foreach (var link in Socket.OSSupportsIPv6 ? (string[])[Entry, Return] : [])
+        {
+            const string generateNone = "1";
+            Sysctl.Set($"net/ipv6/conf/{link}/addr_gen_mode", generateNone);
+            Sysctl.Set($"net/ipv6/conf/{link}/accept_ra", "0");
+            Sysctl.Set($"net/ipv6/conf/{link}/disable_ipv6", "0");
+        }
     }
 }

@@ -15,6 +15,7 @@ internal sealed class OtherFirewalls(NetworkNamespace host, HostTables tables, s
 {
     private const string Topic = "other firewall";
 
+    private readonly FirewallTool _tool = new(host, time);
     private readonly IptablesChain _iptables = new(new FirewallTool(host, time), bridge);
     private readonly FirewalldZone _firewalld = new(new FirewallTool(host, time));
 
@@ -58,8 +59,37 @@ internal sealed class OtherFirewalls(NetworkNamespace host, HostTables tables, s
 
         conditions.Replace(Topic, failures);
         _done = failures.Count == 0 ? state : "";
-        var chains = tables.OthersInputChains().Where(chain => chain.DropsByPolicy).Select(FirewallOf);
-        NoteIncoming(found.OfType<NodeFirewall>().Concat(chains).FirstOrDefault());
+        NoteIncoming(found.OfType<NodeFirewall>().FirstOrDefault() ?? await FindOwnersChainAsync());
+    }
+
+    /// <summary>Returns a chain of nftables that drops by its policy, or by a rule without a condition.</summary>
+    private async Task<NodeFirewall?> FindOwnersChainAsync()
+    {
+        foreach (var chain in tables.OthersInputChains().Where(chain => chain is not { Table.Name: "filter", Name: "INPUT" }))
+        {
+            var firewall = FirewallOf(chain);
+            if (chain.DropsByPolicy || await HasRefusalOfAllAsync(chain, firewall))
+            {
+                return firewall;
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<bool> HasRefusalOfAllAsync(InputChain chain, NodeFirewall firewall)
+    {
+        try
+        {
+            return ListedRules
+                .RefusalOfAll()
+                .IsMatch(await _tool.RunAsync("nft", ["--terse", "list", "chain", .. firewall.Chain.Split(' ')]));
+        }
+        catch (IOException)
+        {
+            // nft cannot name the chain, or it is gone. To doubt costs only a sentence for those who publish a port.
+            return tables.OthersInputChains().Contains(chain);
+        }
     }
 
     /// <returns>The firewall, if it drops incoming connections by default.</returns>

@@ -19,7 +19,15 @@ internal sealed record InputChain(TableId Table, string Name, bool DropsByPolicy
 /// </summary>
 internal sealed partial class HostTables(NetworkNamespace host, ConditionBoard conditions, ILogger logger) : IDisposable
 {
+    /// <summary>The purposes of a daemon's tables beside that of its bridges.</summary>
+    public const string OfIngress = "ingress_",
+        OfMembers = "members_",
+        OfGate = "gate_",
+        OfTransit = "transit_";
+
     private const string OwnPrefix = "swarm_";
+
+    private static readonly string[] WithInputChain = [OfIngress, OfMembers, OfGate];
 
     private static readonly Condition Restored = Condition.Warning(
         "firewall",
@@ -30,6 +38,7 @@ internal sealed partial class HostTables(NetworkNamespace host, ConditionBoard c
 
     private readonly NetlinkSocket _netlink = host.Run(() => new NetlinkSocket(NetlinkNetfilter));
     private readonly Dictionary<TableId, Stamp> _written = [];
+    private readonly HashSet<TableId> _unwanted = [];
 
     /// <param name="FirstRule">The lowest handle of a rule. It changes when the table is flushed and filled again.</param>
     private sealed record Stamp(long Table, long FirstRule, int Rules);
@@ -60,14 +69,22 @@ internal sealed partial class HostTables(NetworkNamespace host, ConditionBoard c
     public void Delete(TableId table)
     {
         _written.Remove(table);
+        _unwanted.Add(table);
         if (Exists(table))
         {
             host.Run(() => new RuleBatch(table.Family, table.Name).DeleteTable().Apply($"delete table {table.Name}"));
         }
     }
 
+    /// <summary>Deletes the tables again that a saved ruleset has brought back.</summary>
+    public void DeleteReturned() => All().FindAll(_unwanted.Contains).ForEach(Delete);
+
     /// <summary>Remembers a table that was just written with so many rules.</summary>
-    public void NoteReplaced(TableId table, int rules) => _written[table] = StampOf(table) with { Rules = rules };
+    public void NoteReplaced(TableId table, int rules)
+    {
+        _unwanted.Remove(table);
+        _written[table] = StampOf(table) with { Rules = rules };
+    }
 
     /// <summary>Returns whether another program has changed a table since it was written, and reports that.</summary>
     public bool IsDamaged(TableId table)
@@ -105,7 +122,9 @@ internal sealed partial class HostTables(NetworkNamespace host, ConditionBoard c
                 var hook = Attribute(Attribute(chain, ChainHook), HookNumber);
                 var filtersInput = !hook.IsEmpty && NumberOf(hook) == HookLocalIn && TextOf(chain, ChainType) == "filter";
                 var isForIP = table.Family is FamilyInetTables or FamilyInet or FamilyInet6;
-                var isOfOthers = !table.Name.StartsWith(OwnPrefix, StringComparison.Ordinal);
+                var isOfOthers = !Array.Exists(WithInputChain, purpose =>
+                    table.Name.StartsWith(OwnPrefix + purpose, StringComparison.Ordinal)
+                );
                 return filtersInput && isForIP && isOfOthers
                     ? new InputChain(table, TextOf(chain, ChainName), NumberOf(Attribute(chain, ChainPolicy)) == VerdictDrop)
                     : null;

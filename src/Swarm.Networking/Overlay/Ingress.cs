@@ -128,13 +128,14 @@ internal sealed partial class Ingress(
     /// </summary>
     public void Remove()
     {
-        if (_applied is null && route.FindLink(_link) is null && !hostRules.Tables.Exists(_rules.Table))
+        var hadRules = hostRules.Tables.Exists(_rules.Table);
+        hostRules.Tables.Delete(_rules.Table);
+        hostRules.Gate.Set(GateOwner, []);
+        if (_applied is null && route.FindLink(_link) is null && !hadRules)
         {
             return;
         }
 
-        hostRules.Tables.Delete(_rules.Table);
-        hostRules.Gate.Set(GateOwner, []);
         Release(_claimed.ToList());
         _refused.Clear();
         conditions.Replace("ports", []);

@@ -25,7 +25,7 @@ internal sealed class IngressRules(string bridge, string link)
     /// <summary>Number of the routing table, unlikely to be used by another program.</summary>
     public int RoutingTable => 0x53570000 | (int)(Hash() & 0xffff);
 
-    public TableId Table { get; } = new(FamilyInetTables, HostTables.NameOf("ingress_", bridge));
+    public TableId Table { get; } = new(FamilyInetTables, HostTables.NameOf(HostTables.OfIngress, bridge));
 
     /// <summary>Replaces the whole table.</summary>
     /// <param name="localSubnets">Subnets of this node's own networks. Clients there are masqueraded.</param>

@@ -26,7 +26,7 @@ internal sealed class MemberFilter(HostTables tables, string bridge)
         new(FamilyInet6, "members6", SetShape.Address6, Source: 8, Bytes: 16),
     ];
 
-    private readonly TableId _table = new(FamilyInetTables, HostTables.NameOf("members_", bridge));
+    private readonly TableId _table = new(FamilyInetTables, HostTables.NameOf(HostTables.OfMembers, bridge));
     private Scope? _written;
 
     /// <param name="Source">Offset of the address in the packet's header. The destination follows it.</param>

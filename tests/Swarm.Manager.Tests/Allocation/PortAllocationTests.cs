@@ -1,3 +1,4 @@
+using Swarm.Manager.Allocation;
 using Swarm.Model;
 
 namespace Swarm.Manager.Tests.Allocation;
@@ -35,7 +36,7 @@ public sealed class PortAllocationTests : AllocationScenario
         Service("web", 1, [], mesh, host);
         Assert.Equal("8080 53; 53", Guarded());
         var web = Cluster.View.Services.Find("web")!;
-        Cluster.Write(transaction => transaction.Update(web with { Endpoint = web.Endpoint with { GuardedPorts = [] } }));
+        Cluster.Write(transaction => transaction.Update(web with { EarlierPorts = null }));
 
         Publish(mesh with { TargetPort = 81 }, host, mesh with { PublishedPort = 8081 }, host with { TargetPort = 54, PublishedPort = 54 });
         Assert.Equal("8081 54; 54", Guarded());
@@ -51,9 +52,34 @@ public sealed class PortAllocationTests : AllocationScenario
             Cluster.Settle();
         }
 
-        string Guarded() =>
-            $"{string.Join(' ', Cluster.View.Services.Find("web")!.Endpoint.GuardedPorts.Select(port => port.PublishedPort))}; "
-            + string.Join(' ', Running.Single().GuardedPorts.Select(port => port.PublishedPort));
+        string Guarded()
+        {
+            var now = Cluster.View.Services.Find("web")!;
+            return $"{Numbers(GuardedPorts.Among(now.Endpoint.Ports, now))}; {Numbers(Running.Single().GuardedPorts)}";
+        }
+
+        static string Numbers(IEnumerable<PortConfig> ports) => string.Join(' ', ports.Select(port => port.PublishedPort));
+    }
+
+    [Fact]
+    public void Earlier_port_that_has_been_limited_obeys_the_firewall_afterwards()
+    {
+        var port = new PortConfig { TargetPort = 80, PublishedPort = 8080 };
+        var web = Service("web", 1, [], port);
+        web = Cluster.View.Services.Find(web.Id)!;
+        Cluster.Write(transaction => transaction.Update(web with { EarlierPorts = null }));
+
+        foreach (var clients in (string[])["10.0.0.0/8", "none"])
+        {
+            Update("web", spec =>
+                spec with
+                {
+                    Annotations = spec.Annotations with { Labels = spec.Annotations.Labels.SetItem("swarm.ingress.allow", clients) },
+                }
+            );
+        }
+
+        Assert.Equal([port], GuardedPorts.Among([port], Cluster.View.Services.Find("web")!).ToArray());
     }
 
     [Fact]

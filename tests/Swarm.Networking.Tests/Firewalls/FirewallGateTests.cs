@@ -82,12 +82,29 @@ public sealed class FirewallGateTests : IAsyncLifetime
         var other = _net.Hosts["h2"];
         Assert.DoesNotContain("gate", Cluster.Shell(other, "nft list tables"));
 
-        Must(other, $"nft '{Policy}'");
+        Must(other, $"nft '{Policy.Replace("owner", "swarm_firewall").Replace("policy drop;", "").Replace("}", "counter drop; }")}'");
 
         await Waiting.UntilAsync("the node describes it", () => _net.Daemon("h2").OtherFirewalls.Incoming is not null);
         Assert.Equal("", Cluster.Ask(_net.Client, "192.0.2.2", Port));
         Must(other, _net.Daemon("h2").OtherFirewalls.Incoming!.Opening([("8080/tcp", "")]));
         Assert.StartsWith("web-1", Cluster.Ask(_net.Client, "192.0.2.2", Port));
+    }
+
+    [Fact]
+    public async Task Node_whose_owner_switches_IPv6_off_still_restores_its_rules_and_restarts()
+    {
+        Must(
+            Host,
+            "sysctl -qw net.ipv6.conf.all.disable_ipv6=1 && ip link delete $(ip -o link | grep -om1 'sg[0-9a-f]\\{12\\}' | head -n 1)"
+        );
+        Allow("tcp dport 8080 accept");
+        await Waiting.UntilAsync("the link is back", () => Cluster.Shell(Host, "ip route show table local").Contains("169.254.255."));
+        Must(Host, "sysctl -qw net.ipv6.conf.all.disable_ipv6=1");
+
+        await _net.RestartAsync("h1");
+
+        _net.ConditionTime.Advance(TimeSpan.FromMinutes(1));
+        Assert.DoesNotContain(_net.Conditions["h1"].Current, condition => condition.Topic == "firewall gate");
     }
 
     [Fact]

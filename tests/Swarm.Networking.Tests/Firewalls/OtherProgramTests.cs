@@ -56,6 +56,18 @@ public sealed class OtherProgramTests : IAsyncLifetime
         Assert.StartsWith("web-1", Cluster.Ask(_net.Client, Node, 8081));
     }
 
+    [Fact]
+    public async Task Saved_tables_of_a_cluster_that_the_node_has_left_are_deleted_again()
+    {
+        Must(Host, $"(echo flush ruleset; nft list ruleset) >{Saved}");
+        await _net.Daemon("h1")
+            .ApplyAsync("h1", System.Collections.Immutable.ImmutableDictionary<string, Model.NetworkTable>.Empty, default);
+
+        Must(Host, $"nft -f {Saved}");
+
+        await Waiting.UntilAsync("they are gone", () => Cluster.Shell(Host, "nft list tables | grep -c 'ingress\\|members'") == "0\n");
+    }
+
     /// <summary>The first is the rule of Tailscale 1.98, and wg-quick restores the whole mark.</summary>
     [Theory]
     [InlineData(-149, "ct state established,related meta mark set ct mark and 0xff0000")]

@@ -106,7 +106,7 @@ public sealed class BackupControl(IObjectStore store)
 
         var hasIngress = store.View.Networks.Any(network => network.Ingress);
         var networks = backup.Networks.Where(network => !network.Ingress || !hasIngress);
-        await CreateAsync(networks.Select(network => RestoredRecords.WithNewKeys(network, view.Now)), 1, cancellation);
+        await CreateAsync(networks.Select(network => RestoredRecords.Network(network, store.View)), 1, cancellation);
         await CreateAsync(backup.Secrets, 1, cancellation);
         await CreateAsync(backup.Configs, 1, cancellation);
         await CreateAsync(

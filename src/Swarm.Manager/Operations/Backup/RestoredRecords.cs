@@ -37,6 +37,8 @@ internal static class RestoredRecords
             NodeDataBackups = present.NodeDataBackups,
             OmittedReceivers = [],
             DataPathPort = present.DataPathPort,
+            Encryption = present.Encryption,
+            EncryptsAll = present.EncryptsAll,
             NetworksCreated = present.NetworksCreated + 1,
             Spec = saved.Spec with
             {
@@ -53,6 +55,13 @@ internal static class RestoredRecords
     /// <summary>The keys of an encrypted network protect the traffic of the original cluster.</summary>
     internal static Network WithNewKeys(Network network, DateTimeOffset now) =>
         network.Keys is null ? network : network with { Keys = KeyRotation.First(now) };
+
+    /// <summary>The present cluster decides whether a network without the option is encrypted.</summary>
+    internal static Network Network(Network saved, Store.StoreView present) =>
+        saved with
+        {
+            Keys = KeyRotation.IsEncrypted(saved, present.Cluster) ? KeyRotation.First(present.Now) : null,
+        };
 
     /// <summary>Versions are positions in the old log. Published ports stay, and the allocator assigns new addresses.</summary>
     internal static Service Service(Service saved, DateTimeOffset now)

@@ -16,7 +16,7 @@ internal sealed class PortTrials(StoreView view, IReadOnlyList<Node> nodes)
         where AccessLabels.PortClientsOf(service.Spec) is null
         from port in PublishedPorts.Published(service.Endpoint.Ports)
         where port.Protocol == PortProtocol.Tcp && view.TasksOfService(service.Id).Any(task => task.Status.State == TaskState.Running)
-        let isGuarded = service.Endpoint.GuardedPorts.Contains(port)
+        let isGuarded = !GuardedPorts.Among([port], service).IsEmpty
         orderby isGuarded, port.PublishedPort
         select ((PortConfig, bool)?)(port, isGuarded)
     ).FirstOrDefault();

@@ -55,6 +55,7 @@ public sealed class BackupControlTests
         {
             Id = "n",
             Annotations = new Annotations { Name = "sealed" },
+            Driver = new DriverConfig { Options = new DriverConfig().Options.Add("encrypted", "") },
             Keys = keys,
         };
         var cluster = _old.Loops.View.Cluster! with

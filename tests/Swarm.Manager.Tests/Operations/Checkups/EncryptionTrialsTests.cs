@@ -67,6 +67,18 @@ public sealed class EncryptionTrialsTests
         Assert.False(Encryption.Set(Cluster, EncryptionPolicy.Auto, _store.View).EncryptsAll);
     }
 
+    [Fact]
+    public async Task Restore_keeps_the_encryption_of_the_present_cluster()
+    {
+        await StartAsync(NodeAt("b", "203.0.113.7"));
+        await TryAsync();
+
+        var restored = Manager.Backup.RestoredRecords.Settings(new Cluster { Encryption = EncryptionPolicy.Off }, Cluster);
+
+        Assert.Equal((EncryptionPolicy.Auto, true), (restored.Encryption, restored.EncryptsAll));
+        Assert.NotNull(Manager.Backup.RestoredRecords.Network(new Network(), _store.View).Keys);
+    }
+
     private static Node NodeAt(string name, string address) =>
         new()
         {

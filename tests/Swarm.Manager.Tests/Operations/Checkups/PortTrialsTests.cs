@@ -20,7 +20,8 @@ public sealed class PortTrialsTests
         var service = new Service
         {
             Id = "web",
-            Endpoint = new() { Ports = [port], GuardedPorts = [port] },
+            Endpoint = new() { Ports = [port] },
+            EarlierPorts = [],
         };
         var task = new SwarmTask
         {
