@@ -40,6 +40,14 @@ internal static class AccessLabels
             }
         }
 
+        foreach (var (label, value) in spec.Task.Container.Labels.Where(label => All.Contains(label.Key)))
+        {
+            if (spec.Annotations.Labels.GetValueOrDefault(label, value) != value)
+            {
+                yield return $"the label {label} protects nothing on containers, and the service has another value: use only deploy.labels";
+            }
+        }
+
         foreach (var label in In(spec))
         {
             if (label == PortAllow && spec.Endpoint is not { Ports: [_, ..] })

@@ -218,6 +218,10 @@ public sealed record NodeDescription : VersionedRecord
     /// <summary>The firewall that drops incoming connections by default, or <c>null</c>.</summary>
     [Key(25)]
     public NodeFirewall? Firewall { get; init; }
+
+    /// <summary>Whether the node reads the value `none` of a label for access as the end of a protection.</summary>
+    [Key(26)]
+    public bool KnowsNone { get; init; }
 }
 
 [MessagePackObject]

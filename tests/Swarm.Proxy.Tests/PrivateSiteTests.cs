@@ -77,6 +77,18 @@ public sealed class PrivateSiteTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task User_that_a_later_leader_no_longer_reads_from_the_same_secret_is_refused()
+    {
+        var site = SiteOf("shop", "shop.test", "users=staff");
+        await ServeAsync(WithUsers(site));
+        Assert.Equal(200, (await AskAsync(_rig.Client, Url, Ann)).Status);
+
+        await ServeAsync(WithUsers(site, "bo:other"));
+
+        Assert.Equal(401, (await AskAsync(_rig.Client, Url, Ann)).Status);
+    }
+
+    [Fact]
     public async Task Passwords_of_a_site_cannot_be_guessed_quickly()
     {
         await ServeAsync(WithUsers(SiteOf("shop", "shop.test", "users=staff")));

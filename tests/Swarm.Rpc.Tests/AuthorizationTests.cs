@@ -70,6 +70,7 @@ public sealed class AuthorizationTests : IAsyncLifetime
         ["/swarm.NodeWork/Archive"] = [Manager],
         ["/swarm.NodeWork/Networks"] = [Manager],
         ["/swarm.NodeWork/Checkup"] = [Manager],
+        ["/swarm.NodeWork/TryEncryption"] = [Manager],
         ["/swarm.NodeWork/Audit"] = [Manager],
         ["/swarm.NodeWork/FindImage"] = [Manager],
         ["/swarm.NodeWork/Paths"] = [Manager],

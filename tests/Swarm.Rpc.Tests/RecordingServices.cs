@@ -194,6 +194,16 @@ internal sealed class RecordingServices : IDispatcher, INodeCa, IMembership, INo
         return Task.FromResult(new FloatingResponse());
     }
 
+    public Task<EncryptionTrialResponse> TryEncryptionAsync(
+        NodeIdentity caller,
+        EncryptionTrialRequest request,
+        CancellationToken cancellation
+    )
+    {
+        Calls.Enqueue(("TryEncryption", caller.NodeId));
+        return Task.FromResult(new EncryptionTrialResponse());
+    }
+
     public Task<CheckupResponse> CheckupAsync(NodeIdentity caller, CheckupRequest request, CancellationToken cancellation)
     {
         Calls.Enqueue(("Checkup", caller.NodeId));

@@ -21,6 +21,7 @@ internal static class GoldenFirewalls
                 Description = new()
                 {
                     TriesEncryption = true,
+                    KnowsNone = true,
                     Firewall = new() { Kind = FirewallKind.Ufw, Chain = "ip filter INPUT" },
                 },
             },

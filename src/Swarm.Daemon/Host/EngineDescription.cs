@@ -35,6 +35,7 @@ internal static class EngineDescription
             GuardsBlobs = true,
             LimitsAccess = true,
             TriesEncryption = true,
+            KnowsNone = true,
             MetricsAddress = options.Metrics?.ToString() ?? "",
             EngineLabels = ImmutableSortedDictionary.CreateRange(
                 StringComparer.Ordinal,

@@ -123,7 +123,11 @@ internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, N
 
     internal required Networking.Bridge.BridgeNetworks Bridge { private get; init; }
 
-    public async Task<EncryptionTrialResponse> TryEncryptionAsync(EncryptionTrialRequest request, CancellationToken cancellation)
+    public async Task<EncryptionTrialResponse> TryEncryptionAsync(
+        NodeIdentity caller,
+        EncryptionTrialRequest request,
+        CancellationToken cancellation
+    )
     {
         try
         {

@@ -205,7 +205,8 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
 
         bool IsWanted(PortConfig port) =>
             (spec.Endpoint?.Ports ?? []).Any(wanted =>
-                wanted.Protocol == port.Protocol
+                wanted.PublishMode == port.PublishMode
+                && wanted.Protocol == port.Protocol
                 && wanted.TargetPort == port.TargetPort
                 && (wanted.PublishedPort == 0 || wanted.PublishedPort == port.PublishedPort)
             );

@@ -15,9 +15,13 @@ internal sealed class SiteGates(AuditTrail audit, TimeProvider time)
         _logins = guarded
             .Values.Where(guard => guard.UsersSecret.Length > 0)
             .DistinctBy(guard => guard.UsersId)
-            .ToDictionary(guard => guard.UsersId, guard => _logins.GetValueOrDefault(guard.UsersId) ?? new(guard, audit, time));
+            .ToDictionary(guard => guard.UsersId, guard => KnownLoginsOf(guard) ?? new(guard, audit, time));
         return guarded.ToDictionary(pair => pair.Key, pair => new SiteGate(pair.Value, LoginsOf(pair.Value), time));
 
         SiteLogins? LoginsOf(SiteGuard guard) => guard.UsersSecret.Length > 0 ? _logins[guard.UsersId] : null;
     }
+
+    /// <summary>A leader of another version may read other users from the same secret.</summary>
+    private SiteLogins? KnownLoginsOf(SiteGuard guard) =>
+        _logins.GetValueOrDefault(guard.UsersId) is { } known && known.HasUsersOf(guard) ? known : null;
 }

@@ -38,6 +38,10 @@ internal sealed class SiteLogins(SiteGuard guard, AuditTrail audit, TimeProvider
     /// <summary>Whether credentials are right, by their digest. Browsers send them with every request.</summary>
     private readonly ConcurrentDictionary<string, bool> _verdicts = new(StringComparer.Ordinal);
 
+    internal bool HasUsersOf(SiteGuard other) =>
+        other.Users.Length == _hashes.Count
+        && other.Users.All(user => user.Hash.AsSpan().SequenceEqual(_hashes.GetValueOrDefault(user.Name)));
+
     internal bool IsClosed => _hashes.Count == 0;
 
     /// <summary>Returns whether a request has a password for one of these users, be it right or wrong.</summary>

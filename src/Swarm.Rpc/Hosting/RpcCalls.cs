@@ -91,8 +91,8 @@ internal sealed partial class RpcCalls(
         Unary(RpcMethods.Checkup, CallPolicy.Manager, (caller, request, _, cancellation) =>
             Available(services().Work).CheckupAsync(caller, request, cancellation)
         );
-        Unary(RpcMethods.TryEncryption, CallPolicy.Manager, (_, request, _, cancellation) =>
-            Available(services().Work).TryEncryptionAsync(request, cancellation)
+        Unary(RpcMethods.TryEncryption, CallPolicy.Manager, (caller, request, _, cancellation) =>
+            Available(services().Work).TryEncryptionAsync(caller, request, cancellation)
         );
         Unary(RpcMethods.Audit, CallPolicy.Manager, (caller, request, _, cancellation) =>
             Available(services().Work).AuditAsync(caller, request, cancellation)

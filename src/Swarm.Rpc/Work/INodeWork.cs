@@ -38,7 +38,7 @@ public interface INodeWork
         throw new RpcFault(RpcStatus.FailedPrecondition, "this node cannot check its machine");
 
     /// <summary>Tries the encrypted data path.</summary>
-    Task<EncryptionTrialResponse> TryEncryptionAsync(EncryptionTrialRequest request, CancellationToken cancellation) =>
+    Task<EncryptionTrialResponse> TryEncryptionAsync(NodeIdentity caller, EncryptionTrialRequest request, CancellationToken cancellation) =>
         throw new RpcFault(RpcStatus.FailedPrecondition, "this node has no networks");
 
     /// <summary>Returns records of this node's audit trail.</summary>

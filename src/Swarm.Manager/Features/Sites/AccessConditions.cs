@@ -40,6 +40,16 @@ internal static class AccessConditions
             }
         }
 
+        foreach (var address in VacantAddresses.Of(view))
+        {
+            yield return Condition.Warning(
+                Topic,
+                $"{address}",
+                $"{address} stays closed, because it was private and its service is gone",
+                $"deploy that service again, or open the address by adding it to a site whose access labels are {AccessLabels.None}"
+            );
+        }
+
         foreach (var node in AccessRules.OlderNodes(view).Where(_ => services.Count > 0))
         {
             var message = $"node {node.Description.Hostname} is too old for private sites and ports, so it does not serve them";

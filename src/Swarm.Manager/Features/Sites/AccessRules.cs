@@ -11,6 +11,14 @@ internal static class AccessRules
     /// <exception cref="ControlException">400: the labels do not fit, the users cannot be read, or a node is too old.</exception>
     internal static void Check(StoreView view, ServiceSpec spec, ServiceSpec? current)
     {
+        var setsNone = WithNone(spec).Except(WithNone(current ?? new())).Any();
+        if (setsNone && view.Nodes.FirstOrDefault(MisreadsNone) is { } manager)
+        {
+            throw ControlException.Invalid(
+                $"manager {manager.Description.Hostname} is too old for the value {AccessLabels.None}: upgrade it first"
+            );
+        }
+
         if (!AccessLabels.In(spec).Any())
         {
             return;
@@ -92,6 +100,13 @@ internal static class AccessRules
             throw ControlException.Invalid(reason);
         }
     }
+
+    private static IEnumerable<string> WithNone(ServiceSpec spec) =>
+        AccessLabels.All.Where(label => spec.Annotations.Labels.GetValueOrDefault(label) == AccessLabels.None);
+
+    /// <summary>As the leader, such a manager would close the site or the ports.</summary>
+    private static bool MisreadsNone(Node node) =>
+        node is { Role: NodeRole.Manager, Description: { KnowsNone: false, EngineVersion.Length: > 0 } };
 
     private static bool IsOlder(Node node) => node.Description is { LimitsAccess: false, EngineVersion.Length: > 0 };
 }

@@ -53,6 +53,7 @@ internal static class SiteCatalog
         ImmutableArray<Site> sites =
         [
             .. SitesOf(view).Select(site => site with { UnavailablePage = view.Configs.FindByName(site.UnavailableConfig)?.Data ?? [] }),
+            .. VacantAddresses.ClosedSite(view),
         ];
         var settings = SettingsOf(view);
         if (!HasFront(view))

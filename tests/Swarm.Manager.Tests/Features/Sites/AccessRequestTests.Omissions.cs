@@ -63,6 +63,81 @@ public sealed partial class AccessRequestTests
         Assert.Null(AccessLabels.PortClientsOf(Shop.Spec));
     }
 
+    [Theory]
+    [InlineData("a.test/admin", Public, Admin, "rm admin")]
+    [InlineData("a.test/admin", Public, Admin, "name=admin;swarm.http=a.test/staff;swarm.http.allow=10.0.0.1")]
+    [InlineData("a.test", "swarm.http=*.test;swarm.http.allow=none", "name=one;" + Office, "rm one")]
+    [InlineData("", Public, Admin)]
+    [InlineData("", Office, Admin, "rm admin")]
+    [InlineData("", Admin, "rm admin")]
+    [InlineData("", Public, Admin, "rm admin", "swarm.http=a.test,a.test/admin;swarm.http.allow=none", Public)]
+    public async Task Private_address_stays_closed_when_a_public_site_would_inherit_it(string closed, params string[] steps)
+    {
+        await TakeAsync(steps);
+
+        var vacant = new ProxyFeed(_store.View).Current.Sites.Where(site => site.Guard is { Allowed: ["0.0.0.0/32"] });
+        Assert.Equal(closed, string.Join(' ', vacant.SelectMany(site => site.Addresses).Select(address => address.Host + address.Prefix)));
+        Assert.Equal(closed.Length > 0, AccessConditions.Of(_store.View).Any(condition => condition.Message.Contains("stays closed")));
+    }
+
+    [Fact]
+    public async Task Value_none_waits_for_the_last_manager()
+    {
+        var description = new NodeDescription
+        {
+            Hostname = "old",
+            EngineVersion = "1.4.0",
+            LimitsAccess = true,
+        };
+        await CreateAsync(
+            new Node
+            {
+                Id = "old",
+                Role = NodeRole.Manager,
+                Description = description,
+            }
+        );
+        await TakeAsync(Office);
+
+        Assert.Contains(
+            "manager old is too old for the value none",
+            (await Assert.ThrowsAsync<ControlException>(() => TakeAsync(Public))).Message
+        );
+    }
+
+    [Fact]
+    public void Guard_on_the_containers_is_a_mistake_beside_the_value_none()
+    {
+        var spec = Described(Public);
+        var container = spec.Task.Container with { Labels = spec.Task.Container.Labels.Add("swarm.http.allow", "10.0.0.1") };
+
+        var mistake = Assert.Single(AccessLabels.MistakesIn(spec with { Task = spec.Task with { Container = container } }));
+
+        Assert.Contains("protects nothing on containers", mistake);
+    }
+
+    [Fact]
+    public void Limited_port_that_moves_to_the_host_is_not_published_for_everybody_meanwhile()
+    {
+        var (before, network) = (Described(Limited), new Network { Id = "ingress", Ingress = true });
+        var port = before.Endpoint!.Ports[0];
+        var after = Described("a=b") with { Endpoint = new() { Ports = [port with { PublishMode = PublishMode.Host }] } };
+        var parts = new NetworkTableParts(network, 4789);
+
+        parts.UpdateService(
+            "db",
+            new Service
+            {
+                Id = "db",
+                Spec = after,
+                PreviousSpec = before,
+                Endpoint = new() { Ports = [port] },
+            }
+        );
+
+        Assert.Empty(parts.Changed(1, null)!.Services);
+    }
+
     [Fact]
     public async Task Nodes_get_no_list_for_the_value_none()
     {
