@@ -78,7 +78,10 @@ public sealed class BridgeFirewallTests : IAsyncLifetime
     /// <summary>The kernel gives each new table another handle.</summary>
     private async Task<(string Name, int Handle)> TableAsync()
     {
-        var table = Regex.Match(await InsideAsync("nft", "--handle", "list", "ruleset"), @"table inet (swarm_(?!transit_)\w+) \{ # handle (\d+)");
+        var table = Regex.Match(
+            await InsideAsync("nft", "--handle", "list", "ruleset"),
+            @"table inet (swarm_(?!transit_)\w+) \{ # handle (\d+)"
+        );
         return (table.Groups[1].Value, int.Parse(table.Groups[2].Value, CultureInfo.InvariantCulture));
     }
 
