@@ -83,7 +83,7 @@ public sealed record Service : VersionedRecord, IStoreObject
 
     /// <summary>
     /// The ports that pass the firewalls of the nodes, because an earlier version has published them. While it is <c>null</c>, those are
-    /// all allocated ones. It is not in <see cref="Endpoint"/>, which an older leader writes anew.
+    /// all allocated ones. It is not in <see cref="Endpoint"/>, which an older leader overwrites.
     /// </summary>
     [Key(19)]
     public ImmutableArray<PortConfig>? EarlierPorts { get; init; }

@@ -120,7 +120,7 @@ internal static class NodeMapping
         var isLeader = leadership.LeaderId == node.Id;
         var voter = managers.FirstOrDefault(one => one.NodeId == node.Id && one.Voter);
 
-        // A new manager counts for the quorum only when it has caught up, and whoever waits for it must not go on before.
+        // A new manager counts for the quorum only when it has caught up, so it is not reported as reachable before.
         var isJoining = voter is null && managers.Count > 0 && node.Status.State == NodeState.Ready;
         var reachability = isJoining ? "unknown" : Reachability(voter?.Reachable, node.Status.State);
         return new Wire.ManagerStatus

@@ -76,7 +76,7 @@ public sealed class EncryptedTransferTests : IAsyncLifetime
         using var b = _net.Open("h2", "b");
         Assert.Contains("mtu 1334", Cluster.Shell(a, "ip link show eth0"));
 
-        // A container that has set its own MTU is told with its first large packet.
+        // A container that has set its own MTU gets an ICMP error for its first large packet.
         Assert.Equal("", Cluster.Shell(a, "ip link set eth0 mtu 1374") + Cluster.Shell(b, "ip link set eth0 mtu 1374"));
         await TransferAsync(ipv6);
         Assert.Contains("mtu 1334", Cluster.Shell(a, $"ip route get {_net.Tables.AddressOf("b", ipv6)}"));
