@@ -29,6 +29,8 @@ internal sealed partial class UiGate(
     {
         ["/page.css"] = "text/css; charset=utf-8",
         ["/page.js"] = "text/javascript; charset=utf-8",
+        ["/idiomorph.js"] = "text/javascript; charset=utf-8",
+        ["/ansi-regex.js"] = "text/javascript; charset=utf-8",
         ["/icon.svg"] = "image/svg+xml",
     };
 

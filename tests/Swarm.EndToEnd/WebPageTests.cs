@@ -127,6 +127,36 @@ public sealed class WebPageTests(LabFixture lab) : IClassFixture<LabFixture>, IA
     }
 
     [Fact]
+    public async Task Update_keeps_the_focus_and_the_selection_and_a_log_shows_plain_text()
+    {
+        const string Script = $"""
+            printf '\033[1;31mred\033[0m \033]0;title\007{Markup} &amp; \033[2Ktypo\be\007\n'
+            printf '\033]8;;file:///notes\033\\link\033]8;;\033\\ \033(Bend\n'
+            exec sleep infinity
+            """;
+        string[] create = ["service", "create", "--detach", "--stop-signal=KILL"];
+        await lab.DockerOkAsync("m1", [.. create, "--name=kept", "busybox", "sh", "-c", Script]);
+        await using var browser = await LaunchAsync();
+        var page = await browser.NewPageAsync();
+        await page.GoToAsync($"{Root}#{_code}");
+        await FollowAsync(page, "a[href='./services']");
+        await page.WaitForSelectorAsync("a[href='services/kept']");
+        await page.FocusAsync("a[href='services/kept']");
+        await page.EvaluateExpressionAsync("getSelection().selectAllChildren(document.activeElement)");
+
+        // The new row comes before the one with the focus.
+        await lab.DockerOkAsync("m1", [.. create, "--name=added", "--replicas=0", "busybox"]);
+        await UntilTextAsync(page, "#live", "added");
+        Assert.Equal("services/kept", await page.EvaluateExpressionAsync<string>("document.activeElement.getAttribute('href')"));
+        Assert.Equal("kept", await page.EvaluateExpressionAsync<string>("getSelection().toString()"));
+
+        await Task.WhenAll(page.WaitForNavigationAsync(), page.Keyboard.PressAsync("Enter"));
+        await UntilTextAsync(page, "#log", $"kept.1 | red {Markup} &amp; type\n");
+        await UntilTextAsync(page, "#log", "kept.1 | link end\n");
+        Assert.Equal(0, await page.EvaluateExpressionAsync<int>("document.querySelector('#log').childElementCount"));
+    }
+
+    [Fact]
     public async Task Pages_need_a_session_and_requests_of_other_origins_are_refused()
     {
         using var user = NewClient();
@@ -156,7 +186,7 @@ public sealed class WebPageTests(LabFixture lab) : IClassFixture<LabFixture>, IA
         Task<HttpResponseMessage> LogInAsync(string code) => user.PostAsync(Root, new FormUrlEncodedContent([new("code", code)]));
     }
 
-    /// <summary>The page replaces its elements, so one call must find the link and click it.</summary>
+    /// <summary>An update may remove an element, so one call must find the link and click it.</summary>
     private static async Task FollowAsync(IPage page, string selector)
     {
         var missing = await Record.ExceptionAsync(() => page.WaitForSelectorAsync(selector));

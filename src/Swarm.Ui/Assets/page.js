@@ -1,7 +1,17 @@
 // The manager renders all markup. This script only keeps it current, and connects the log and the shell.
 
+import ansiRegex from "./ansi-regex.js";
+import { Idiomorph } from "./idiomorph.js";
+
 const maxCharacters = 200_000;
-const escapeSequence = /\x1b(\[[0-?]*[ -\/]*[@-~]|\][^\x07]*\x07)/g;
+
+// What identifies an element from one update to the next.
+const keys = {
+  a: (link) => link.pathname + " " + link.textContent,
+  "section, tbody tr": (box) => box.firstElementChild.textContent,
+  "h2, dt, li": (line) => line.textContent,
+  dd: (value) => value.previousElementSibling.textContent,
+};
 
 function logIn(form) {
   const submit = () => {
@@ -30,35 +40,60 @@ function follow(live) {
     // The browser gives up when the manager sends the login instead of events.
     if (source.readyState === EventSource.CLOSED) location.reload();
   };
-  document.addEventListener("selectionchange", show);
   live.onpointerdown = ({ button }) => (isPressed = button === 0);
   document.onpointerup = document.onpointercancel = () => {
     isPressed = false;
     setTimeout(show);
   };
 
-  // New markup would drop the click that the user has begun, and the text that is being selected.
+  identify(live);
+  nameTasks(live);
+
+  // An update could move a link away from under the click that the user has begun.
   function show() {
-    if (latest === undefined || isPressed || (!getSelection().isCollapsed && live.contains(getSelection().anchorNode))) return;
+    if (latest === undefined || isPressed) return;
     const next = document.createElement("div");
     next.innerHTML = latest;
     latest = undefined;
-    const replace = () => live.replaceChildren(...next.childNodes);
-    const moves = nameTasks(live) !== nameTasks(next) && !matchMedia("(prefers-reduced-motion)").matches;
+    identify(next);
+    const morph = () => {
+      Idiomorph.morph(live, [...next.childNodes], { morphStyle: "innerHTML" });
+      // The Content-Security-Policy forbids copying a style attribute, so the names cannot be part of the new markup.
+      nameTasks(live);
+    };
+    const moves = placesOf(live) !== placesOf(next) && !matchMedia("(prefers-reduced-motion)").matches;
     if (moves && document.startViewTransition && !document.hidden) {
       // A newer transition skips the animation of this one, which is no error.
-      document.startViewTransition(replace).ready.catch(console.debug);
+      document.startViewTransition(morph).ready.catch(console.debug);
     } else {
-      replace();
+      morph();
     }
   }
 }
 
-// Gives each slot a name, so that a task and its replacement appear as one that moves. Returns where the slots are.
+// Idiomorph matches elements without an id by position. A new row would then turn the focused link into that of its neighbour.
+function identify(root) {
+  const counts = new Map();
+  for (const [selector, keyOf] of Object.entries(keys)) {
+    for (const element of root.querySelectorAll(selector)) {
+      const key = `${element.localName}:${encodeURIComponent(keyOf(element))}`;
+      counts.set(key, (counts.get(key) ?? 0) + 1);
+      element.id = `${key}:${counts.get(key)}`;
+    }
+  }
+}
+
+function slotsOf(root) {
+  return new Map([...root.querySelectorAll("[data-task]")].map((task) => [task.dataset.task, task]));
+}
+
+function placesOf(root) {
+  return [...slotsOf(root)].map(([slot, task]) => slot + task.closest(".node").dataset.node).join();
+}
+
+// Gives each slot a name, so that a task and its replacement appear as one that moves.
 function nameTasks(root) {
-  const slots = new Map([...root.querySelectorAll("[data-task]")].map((task) => [task.dataset.task, task]));
-  slots.forEach((task, slot) => (task.style.viewTransitionName = CSS.escape("slot-" + slot)));
-  return [...slots].map(([slot, task]) => slot + task.closest(".node").dataset.node).join();
+  slotsOf(root).forEach((task, slot) => (task.style.viewTransitionName = CSS.escape("slot-" + slot)));
 }
 
 // Returns a function that appends text. It writes once for each frame, and scrolls unless the user has scrolled up.
@@ -67,7 +102,8 @@ function writerOf(pre) {
   let isPending = false;
   const draw = () => {
     const isAtEnd = pre.scrollTop + pre.clientHeight >= pre.scrollHeight - 20;
-    pre.textContent = text.replace(escapeSequence, "").replace(/[^\n\x08]\x08|[\r\x07]/g, "");
+    // eslint-disable-next-line no-control-regex -- backspace, carriage return and bell are not escape sequences
+    pre.textContent = text.replace(ansiRegex(), "").replace(/[^\n\x08]\x08|[\r\x07]/g, "");
     if (isAtEnd) pre.scrollTop = pre.scrollHeight;
     isPending = false;
   };
