@@ -21,6 +21,7 @@ public sealed class ReleasedDataTests : IAsyncLifetime
     [InlineData("1c7ab0b1", "wait", 4, "0/1", "1/1", "3/3")]
     [InlineData("8ec692fa", "wait", 4, "1/1", "3/3")]
     [InlineData("9401850e", "wait", 2, "0/0 (1/1 completed)", "0/1", "2/2")]
+    [InlineData("ca1d4e23", "wait", 2, "0/0 (0/1 completed)", "1/1", "1/1")]
     public async Task Data_root_of_a_released_version_opens_completely(string commit, string policy, int tasks, params string[] replicas)
     {
         // Restores the address and hostname that the node had.
