@@ -25,7 +25,7 @@ end_compiler() { dotnet build-server shutdown --vbcscompiler >/dev/null 2>&1 || 
 # find_sources ACTION...: runs find's actions for each file that goes into a binary, in the root of the checkout.
 find_sources() (
     cd "$root" &&
-        find src chaos/Swarm.Chaos eng/{BannedSymbols.txt,build.sh,packaging/node} Directory.*.{props,targets} global.json \
+        find src chaos/Swarm.Chaos eng/{BannedSymbols.txt,PublicAPI.Unshipped.txt,build.sh,packaging/node} Directory.*.{props,targets} global.json \
             -name obj -prune -o -name bin -prune -o -type f ! -name README.md "$@"
 )
 

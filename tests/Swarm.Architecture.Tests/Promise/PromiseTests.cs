@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Text.RegularExpressions;
 
 namespace Swarm.Architecture.Tests.Promise;
@@ -13,36 +12,6 @@ public sealed partial class PromiseTests
     public void Commands_and_flags_stay() => AssertKept("commands.txt", CommandList.All());
 
     [Fact]
-    public void Public_members_of_the_packages_stay()
-    {
-        var promised = Read("members.txt");
-        var inner = InnerTypes().Select(type => type.FullName).ToHashSet();
-        AssertKept("members.txt", [.. MemberList.OfPackages().Where(entry => promised.Contains(entry) || !inner.Contains(entry.Type))]);
-    }
-
-    /// <summary>Records of the store and of calls between nodes may be public, but they are not promised.</summary>
-    [Fact]
-    public void Only_the_packages_for_users_gain_public_types()
-    {
-        var records = InnerTypes()
-            .Where(type => type.CustomAttributes.Any(one => one.AttributeType.Name == "MessagePackObjectAttribute"))
-            .ToList();
-        var fields = records.SelectMany(record => record.GetProperties()).Select(property => property.PropertyType);
-        Assert.Empty(
-            InnerTypes()
-                .Except([.. records, .. fields])
-                .Select(type => type.FullName)
-                .Except(Read("members.txt").Select(entry => entry.Owner))
-        );
-    }
-
-    [Theory]
-    [InlineData("Swarm.Images")]
-    [InlineData("Swarm.Builder")]
-    public void Programs_compiled_against_the_engine_find_the_types_of(string project) =>
-        Assert.All(Assembly.Load(project).ExportedTypes, type => Assert.Equal(type, Assembly.Load("Swarm.Engine").GetType(type.FullName!)));
-
-    [Fact]
     public void Routes_in_the_sources_are_listed()
     {
         var routes =
@@ -52,12 +21,6 @@ public sealed partial class PromiseTests
             select (route.Groups["path"].Value, route.Groups["method"].Value.ToUpperInvariant());
         AssertListed("routes.txt", [.. routes]);
     }
-
-    /// <summary>Returns the public types of the packages that exist only because those for users need them.</summary>
-    private static IEnumerable<Type> InnerTypes() =>
-        MemberList
-            .Types()
-            .Where(type => type.Assembly.GetName().Name is not ("Swarm.Client" or "Swarm.Contracts" or "Swarm.Lab" or "Swarm.Chaos"));
 
     private static void AssertKept(string file, HashSet<(string Owner, string Part)> present)
     {
