@@ -109,7 +109,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
             },
             host,
             time,
-            NodeDaemon.Random,
+            SystemRandom.Shared,
             loggers,
             cancellation
         );
@@ -124,7 +124,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
             containerNetwork,
             events,
             time,
-            NodeDaemon.Random,
+            SystemRandom.Shared,
             loggers.CreateLogger<ContainerEngine>()
         );
         await containers.RecoverAsync(cancellation);
@@ -174,7 +174,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
         var probe = new DataPathProbe(bridgeName, () => bridge.Tables, time);
         var audit = new AuditTrail(Path.Combine(options.DataRoot, "audit"), time, loggers.CreateLogger<AuditTrail>());
         var traffic = new ProxyTraffic();
-        var floating = new FloatingAddresses(bridgeName, NodeDaemon.Random, time, loggers.CreateLogger<FloatingAddresses>());
+        var floating = new FloatingAddresses(bridgeName, SystemRandom.Shared, time, loggers.CreateLogger<FloatingAddresses>());
         return new LocalEngine(registry, host, bridge, local.Images, containers, configuration, engineOptions.Runtimes)
         {
             Id = id,

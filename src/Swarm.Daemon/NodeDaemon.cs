@@ -64,7 +64,7 @@ internal static partial class NodeDaemon
                 HintsOf(options),
                 engine.Tasks,
                 failure => fatal.TrySetResult(failure),
-                Random,
+                SystemRandom.Shared,
                 time,
                 loggers
             );
@@ -156,11 +156,6 @@ internal static partial class NodeDaemon
         }
     }
 
-#pragma warning disable RS0030 // the one place where it is injected
-    /// <summary>Thread-safe, unlike separate instances.</summary>
-    internal static Random Random => Random.Shared;
-#pragma warning restore RS0030
-
     private static void Map(
         IEndpointRouteBuilder routes,
         DaemonOptions options,
@@ -172,8 +167,7 @@ internal static partial class NodeDaemon
         var facts = FactsOf(options, engine);
         var access = new ManagerAccess(
             membership,
-            new IdSource(Random),
-            new ServiceValidation(ConstraintError),
+            new IdSource(SystemRandom.Shared),
             time,
             digest => JoinToken.Generate(digest).Reveal(),
             new RootRotationPolicy(new CfsslClient(() => membership.Certificate, time), time)
@@ -215,12 +209,6 @@ internal static partial class NodeDaemon
         {
             Ticks = options.RaftTicks,
         };
-
-    internal static string? ConstraintError(System.Collections.Immutable.ImmutableArray<string> constraints)
-    {
-        Constraint.Parse(constraints, out var error);
-        return error;
-    }
 
     private static TimeSpan Timeout(TimeSpan configured) =>
         configured < StopTimeout && configured > TimeSpan.Zero ? configured : StopTimeout;

@@ -9,6 +9,9 @@ namespace Swarm.Model;
 [MessagePackObject]
 public sealed record Network : VersionedRecord, IStoreObject
 {
+    /// <summary>Driver option that requests a VXLAN identifier, and that shows it.</summary>
+    public const string VniOption = "com.docker.network.driver.overlay.vxlanid_list";
+
     private const string Overlay = "overlay";
 
     [Key(0)]

@@ -79,7 +79,6 @@ public sealed class ClusterHost : IAsyncDisposable
         new(
             node,
             new IdSource(new Random(1)),
-            new ServiceValidation(FakeConstraints),
             TimeProvider.System,
             _ => $"SWMTKN-1-{Guid.NewGuid():N}",
             new RootRotationPolicy(null, TimeProvider.System)
@@ -119,9 +118,6 @@ public sealed class ClusterHost : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => Http.DisposeAsync();
-
-    private static string? FakeConstraints(ImmutableArray<string> constraints) =>
-        constraints.Any(one => !one.Contains("==") && !one.Contains("!=")) ? "constraint expected one operator from ==, !=" : null;
 
     private sealed class FakeSystem : ISystemInfo
     {

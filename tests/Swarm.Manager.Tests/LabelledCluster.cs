@@ -28,7 +28,7 @@ internal sealed class LabelledCluster
             new CronLoop(time),
             new CertificateFollower()
         );
-        Control = new ServiceControl(Loops.Store, new IdSource(random), new ServiceValidation(_ => null), Loops.Time);
+        Control = new ServiceControl(Loops.Store, new IdSource(random), Loops.Time);
         Loops.Node("node0");
         Loops.Node("node1");
     }

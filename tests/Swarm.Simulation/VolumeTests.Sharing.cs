@@ -11,7 +11,7 @@ public sealed partial class VolumeTests
 {
     private static readonly ServiceSpec Uploader = Spec("web", 2, "uploads");
 
-    private ServiceControl Control => new(_world.Store, new IdSource(_world.Random), new ServiceValidation(_ => null), _world.Time);
+    private ServiceControl Control => new(_world.Store, new IdSource(_world.Random), _world.Time);
 
     [Fact]
     public void Creating_two_replicas_and_scaling_to_two_get_the_same_refusal()

@@ -19,7 +19,6 @@ namespace Swarm.Api.Membership;
 public sealed class ManagerAccess(
     INodeLifecycle node,
     IdSource ids,
-    ServiceValidation validation,
     TimeProvider time,
     Func<string, string> newToken,
     RootRotationPolicy roots
@@ -50,7 +49,7 @@ public sealed class ManagerAccess(
     /// <param name="localNetwork">Resolves a reference to a network of this node. Returns its name, or <c>null</c> if there
     /// is none.</param>
     public ServiceControl ServicesWith(Func<string, string?> localNetwork) =>
-        new(Store, ids, validation, time, localNetwork) { Paths = node.Tasks?.Paths };
+        new(Store, ids, time, localNetwork) { Paths = node.Tasks?.Paths };
 
     public CronControl Cron => new(Store, time);
 
@@ -61,7 +60,7 @@ public sealed class ManagerAccess(
 
     public NetworkControl Networks => new(Store, ids);
 
-    public ServiceControl Services => new(Store, ids, validation, time) { Paths = node.Tasks?.Paths };
+    public ServiceControl Services => new(Store, ids, time) { Paths = node.Tasks?.Paths };
 
     /// <summary>Returns the control for secrets or configs.</summary>
     public PayloadControl Payloads(PayloadKind kind) => new(Store, ids, kind);
@@ -84,7 +83,7 @@ public sealed class ManagerAccess(
 
     /// <summary>Returns an access whose changes go to a copy of the cluster's state, which is then discarded.</summary>
     internal async Task<ManagerAccess> RehearseAsync(CancellationToken cancellation) =>
-        new(node, ids, validation, time, newToken, roots) { Copy = new MemoryStore(time, await ReadAsync(cancellation)) };
+        new(node, ids, time, newToken, roots) { Copy = new MemoryStore(time, await ReadAsync(cancellation)) };
 
     /// <inheritdoc cref="ServedPort.WaitAsync(string, int, TimeProvider, CancellationToken)"/>
     internal Task WaitForRegistryAsync(int port, CancellationToken cancellation) =>

@@ -38,7 +38,7 @@ internal static class ClusterNetworkWriter
     internal static ImmutableSortedDictionary<string, string> OptionsOf(Network network) =>
         network.IsNodeLocal
             ? network.Driver.Options
-            : network.Driver.Options.SetItem(NetworkControl.VniOption, network.Vni.ToString(CultureInfo.InvariantCulture));
+            : network.Driver.Options.SetItem(Network.VniOption, network.Vni.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>
     /// Writes the network with its nodes, the containers of this node and, if <paramref name="verbose"/>, the services.

@@ -103,7 +103,7 @@ internal sealed class ManagerRole : IAsyncDisposable
         loops.Run("log failure", async token => parts.Fatal(await consensus.Failed.WaitAsync(token)));
         loops.Run("log conflict", async token => diverged(await consensus.Diverged.WaitAsync(token)));
         var changes = new MembershipQueue();
-        var dispatcher = new Dispatcher(store, parts.Time, NodeDaemon.Random, parts.Loggers, book.Find);
+        var dispatcher = new Dispatcher(store, parts.Time, SystemRandom.Shared, parts.Loggers, book.Find);
         List<LeaderLoop> leading = [];
         var reconciler = new RoleReconciler(store, store.Consensus, changes, parts.Time, parts.Loggers.CreateLogger<RoleReconciler>());
         var externalAuthority = new CfsslClient(() => parts.Credentials.Current, parts.Time);
@@ -155,7 +155,7 @@ internal sealed class ManagerRole : IAsyncDisposable
         loops.Run("manager conditions", new ManagerConditions(store, uiPort, registryPort, conditions, parts.Time).RunAsync);
         loops.Run("store time", store.Timekeeper.RunAsync);
         loops.Run("state comparison", new StateWatch(store, conditions, parts.Time).RunAsync);
-        var controlLoops = new ManagerLoops(store, dispatcher, parts.Time, NodeDaemon.Random, parts.Loggers)
+        var controlLoops = new ManagerLoops(store, dispatcher, parts.Time, SystemRandom.Shared, parts.Loggers)
         {
             Others = leading,
             Outside = new LeaderOutside(nodes, follower, parts.Tasks.WebProxy),
@@ -295,7 +295,7 @@ internal sealed class ManagerRole : IAsyncDisposable
             parts.Loggers.CreateLogger<UiServer>()
         )
         {
-            Services = new ServiceControl(store, new IdSource(parts.Random), new ServiceValidation(NodeDaemon.ConstraintError), parts.Time),
+            Services = new ServiceControl(store, new IdSource(parts.Random), parts.Time),
             Port = port,
             Audit = parts.Tasks.Audit,
         };

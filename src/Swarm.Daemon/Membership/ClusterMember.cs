@@ -256,12 +256,12 @@ internal sealed partial class ClusterMember : IAsyncDisposable
             _journal,
             () => _address.Current,
             _parts.Time,
-            NodeDaemon.Random,
+            SystemRandom.Shared,
             _parts.Loggers
         )
         {
             Tls = _tls,
-            Instance = Ids.New(NodeDaemon.Random),
+            Instance = Ids.New(SystemRandom.Shared),
             WorksAlone = true,
             LocalVolumes = () => _parts.Tasks.Volumes?.Services.LocalVolumes,
             VolumeWrites = () => _parts.Tasks.Volumes?.Services.Writes.Current ?? [],

@@ -10,7 +10,7 @@ internal sealed class NodeMeter(ContainerEngine engine, ProxyTraffic traffic, Ti
 {
     private const string ServiceIdLabel = "com.docker.swarm.service.id";
 
-    private readonly long _run = NodeDaemon.Random.NextInt64();
+    private readonly long _run = SystemRandom.Shared.NextInt64();
     private readonly long _started = time.GetTimestamp();
 
     internal NodeLoad Read(NodeLoadRequest request)

@@ -121,7 +121,7 @@ internal static class PoolPlan
     {
         problem = "";
         var taken = view.Networks.Select(network => network.Vni).ToHashSet();
-        if (requested.Driver.Options.TryGetValue(NetworkControl.VniOption, out var list))
+        if (requested.Driver.Options.TryGetValue(Network.VniOption, out var list))
         {
             var wanted = int.Parse(list.Split(',')[0], NumberStyles.None, CultureInfo.InvariantCulture);
             problem = taken.Contains(wanted)

@@ -17,9 +17,6 @@ public sealed class NetworkControl(IObjectStore store, IdSource ids)
     public NetworkControl(IObjectStore store, IdSource ids, TimeProvider time)
         : this(store, ids) { }
 
-    /// <summary>Driver option that requests a VXLAN identifier, and that shows it.</summary>
-    public const string VniOption = "com.docker.network.driver.overlay.vxlanid_list";
-
     /// <summary>Creates the network and returns it with its addresses and VXLAN identifier.</summary>
     /// <param name="requested">The requested network, without id, VXLAN identifier and pools.</param>
     /// <exception cref="ControlException">The request was rejected.</exception>

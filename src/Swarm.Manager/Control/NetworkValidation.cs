@@ -91,7 +91,7 @@ internal static class NetworkValidation
     private static void CheckOptions(Network requested)
     {
         if (
-            requested.Driver.Options.TryGetValue(NetworkControl.VniOption, out var list)
+            requested.Driver.Options.TryGetValue(Network.VniOption, out var list)
             && !(
                 int.TryParse(list.Split(',')[0], NumberStyles.None, CultureInfo.InvariantCulture, out var vni)
                 && vni is > 0 and <= PoolPlan.LastVni

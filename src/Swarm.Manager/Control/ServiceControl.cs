@@ -14,14 +14,12 @@ namespace Swarm.Manager.Control;
 /// Implements user requests that change services. Each call is one transaction; errors use Docker's texts.
 /// </summary>
 /// <param name="store">This manager's store.</param>
-/// <param name="validation">Validates specs.</param>
 /// <param name="localNetwork">
 /// Returns the full name of the node-local network that a user refers to, or <c>null</c> if there is none.
 /// </param>
 public sealed class ServiceControl(
     IObjectStore store,
     IdSource ids,
-    ServiceValidation validation,
     TimeProvider time,
     Func<string, string?>? localNetwork = null
 )
@@ -39,15 +37,15 @@ public sealed class ServiceControl(
 
     /// <summary>Makes the same checks as this control.</summary>
     internal DeploymentControl Deployments =>
-        new(store, ids, time, Author, copy => new(copy, ids, validation, time, localNetwork) { Paths = Paths });
+        new(store, ids, time, Author, copy => new(copy, ids, time, localNetwork) { Paths = Paths });
 
     /// <summary>Returns a control whose new revisions name this caller.</summary>
     internal ServiceControl For(string author) =>
-        new(store, ids, validation, time, localNetwork) { Author = TerminalText.Printable(author), Paths = Paths };
+        new(store, ids, time, localNetwork) { Author = TerminalText.Printable(author), Paths = Paths };
 
     /// <summary>Returns a control for a rehearsal, which must end with <see cref="AccessRules.EnsureNoOpenNeighbour"/>.</summary>
     internal ServiceControl InDeployment() =>
-        new(store, ids, validation, time, localNetwork)
+        new(store, ids, time, localNetwork)
         {
             Author = Author,
             Paths = Paths,
@@ -63,7 +61,7 @@ public sealed class ServiceControl(
             spec = spec with { Annotations = spec.Annotations with { Name = NameSuggestion.Next(ids) } };
         }
 
-        validation.Check(spec);
+        ServiceValidation.Check(spec);
         await CheckReplicasAsync(spec, idOrName: null, cancellation);
         return await store.CommitAsync(
             view =>
@@ -112,7 +110,7 @@ public sealed class ServiceControl(
                             ?? throw new ControlException(400, "rpc error: code = Unknown desc = service does not have a previous spec")
                         : service.Spec
                 );
-                validation.Check(spec);
+                ServiceValidation.Check(spec);
                 ServiceWrites.EnsureUpdatable(service.Spec, spec);
                 EnsureVersion(service, version);
                 var updated = ServiceWrites.Updated(view, service, spec, Author);

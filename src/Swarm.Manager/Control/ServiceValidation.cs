@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Swarm.Manager.Features;
 using Swarm.Manager.Requests;
 using Swarm.Manager.Rollout;
+using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 
 namespace Swarm.Manager.Control;
@@ -10,10 +11,7 @@ namespace Swarm.Manager.Control;
 /// <summary>
 /// Validates service specs in the same order and with the same error texts as SwarmKit's control API.
 /// </summary>
-/// <param name="constraints">
-/// Returns SwarmKit's error text if placement constraints cannot be parsed, otherwise <c>null</c>.
-/// </param>
-public sealed partial class ServiceValidation(Func<ImmutableArray<string>, string?> constraints)
+public static partial class ServiceValidation
 {
     /// <summary>Maximum size of an encoded spec in bytes, the message limit of SwarmKit's gRPC server.</summary>
     internal const int MaxSpecLength = 4 << 20;
@@ -24,13 +22,13 @@ public sealed partial class ServiceValidation(Func<ImmutableArray<string>, strin
     private const int MaxNameLength = 63;
 
     /// <exception cref="ControlException">The spec is invalid.</exception>
-    public void Check(ServiceSpec spec)
+    public static void Check(ServiceSpec spec)
     {
         CheckSize(spec);
         CheckName(spec.Annotations.Name);
         TaskValidation.CheckResources(spec.Task);
         TaskValidation.CheckRestart(spec.Task.Restart);
-        if (constraints(spec.Task.Placement.Constraints) is { } bad)
+        if (Constraint.Parse(spec.Task.Placement.Constraints, out var bad) is null)
         {
             // Docker's text, but not its status 500, since this is a client error.
             throw new ControlException(400, $"rpc error: code = Unknown desc = {bad}");

@@ -10,8 +10,6 @@ namespace Swarm.Networking.Overlay;
 /// <summary>Creates the record of an overlay network on this node.</summary>
 internal static class OverlayRecord
 {
-    private const string VniOption = "com.docker.network.driver.overlay.vxlanid_list";
-
     public static NetworkRecord Of(NetworkTable table)
     {
         var network = table.Network;
@@ -28,7 +26,7 @@ internal static class OverlayRecord
             Pools = [.. network.Pools.Select(PoolOf)],
             Options = network
                 .Driver.Options.WithComparers(StringComparer.Ordinal)
-                .SetItem(VniOption, network.Vni.ToString(CultureInfo.InvariantCulture)),
+                .SetItem(Network.VniOption, network.Vni.ToString(CultureInfo.InvariantCulture)),
             Labels = network.Annotations.Labels.WithComparers(StringComparer.Ordinal),
         };
     }

@@ -362,7 +362,6 @@ public sealed class NetworkControlTests
         var services = new ServiceControl(
             _store,
             new IdSource(new Random(9)),
-            new ServiceValidation(_ => null),
             TimeProvider.System,
             name => name is "mine" or "host" ? name : null
         );

@@ -15,7 +15,7 @@ public sealed class ServiceControlTests
     public ServiceControlTests()
     {
         _store = new ScriptedStore(_memory);
-        _control = new ServiceControl(_store, new IdSource(new Random(7)), new ServiceValidation(_ => null), TimeProvider.System);
+        _control = new ServiceControl(_store, new IdSource(new Random(7)), TimeProvider.System);
     }
 
     [Fact]

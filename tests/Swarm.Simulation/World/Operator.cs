@@ -12,7 +12,6 @@ internal sealed class Operator(SimulatedCluster world)
     private readonly ServiceControl _services = new(
         world.Store,
         new IdSource(world.Random),
-        new ServiceValidation(_ => null),
         world.RequestClock
     );
     private readonly PayloadControl _secrets = new(world.Store, new IdSource(world.Random), PayloadKind.Secret);

@@ -113,7 +113,7 @@ internal sealed class OperatorWorkload(SimulatedCluster world)
 
     private void Scale(int replicas)
     {
-        var control = new ServiceControl(world.Store, new IdSource(world.Random), new ServiceValidation(_ => null), world.Time);
+        var control = new ServiceControl(world.Store, new IdSource(world.Random), world.Time);
         var service = View.Services.Single();
         Ask($"scale to {replicas}", () =>
             control.UpdateAsync("db", service.Meta.Version, service.Spec with { Replicas = (ulong)replicas }, default)

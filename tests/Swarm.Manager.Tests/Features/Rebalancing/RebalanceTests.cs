@@ -102,7 +102,7 @@ public sealed class RebalanceTests
         _cluster.Write(transaction =>
             transaction.Update(Service with { UpdateStatus = new UpdateStatus { State = UpdateState.Updating } })
         );
-        var control = new ServiceControl(_cluster.Store, new IdSource(new Random(1)), new ServiceValidation(_ => null), _cluster.Time);
+        var control = new ServiceControl(_cluster.Store, new IdSource(new Random(1)), _cluster.Time);
         var refusal = await Assert.ThrowsAsync<ControlException>(() =>
             control.RebalanceAsync("service", 1, dryRun: true, CancellationToken.None)
         );

@@ -20,7 +20,7 @@ public sealed partial class AccessRequestTests
 
     public AccessRequestTests()
     {
-        _services = new ServiceControl(_store, _ids, new ServiceValidation(_ => null), TimeProvider.System);
+        _services = new ServiceControl(_store, _ids, TimeProvider.System);
         _store.CommitAsync(new StoreTransaction().Create(new Cluster { Id = "c" }), default).GetAwaiter().GetResult();
     }
 

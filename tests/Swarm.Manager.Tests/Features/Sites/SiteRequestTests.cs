@@ -24,7 +24,7 @@ public sealed class SiteRequestTests
 
     public SiteRequestTests()
     {
-        _services = new ServiceControl(_store, _ids, new ServiceValidation(_ => null), TimeProvider.System);
+        _services = new ServiceControl(_store, _ids, TimeProvider.System);
         _proxy = new ProxyControl(_store, TimeProvider.System);
         _store.CommitAsync(new StoreTransaction().Create(new Cluster { Id = "c" }), default).GetAwaiter().GetResult();
     }
