@@ -39,7 +39,7 @@ internal static class ProjectLabels
     /// <summary>The limit for the archive of one path, which the client holds in memory.</summary>
     internal const int MaxArchiveBytes = 100_000_000;
 
-    /// <summary>Returns whether a task needs a node that has <see cref="NodeDescription.RunsProjects"/>.</summary>
+    /// <summary>Returns whether a task has files or private ports of a project.</summary>
     internal static bool AreIn(TaskSpec spec) => spec.Container.Labels.ContainsKey(Mounts) || spec.Container.Labels.ContainsKey(Ports);
 
     /// <summary>Returns the addresses of a host port. The empty one stands for all.</summary>

@@ -20,7 +20,6 @@ public sealed class RunImageTests : IAsyncLifetime, IOutsideRegistries
         _host = await ClusterHost.StartManagerAsync();
         _host.Node.Tasks = new NodeTaskAccess(_host.Store, null!, TimeProvider.System);
         _host.Node.Follower = new ImageFollower(_host.Store, _host.Node.Tasks.Images, this, TimeProvider.System);
-        var node = _host.Store.View.Nodes.Single();
         Platform[] platforms = [new() { Os = "linux", Architecture = "arm64" }];
         var task = new TaskSpec
         {
@@ -36,9 +35,7 @@ public sealed class RunImageTests : IAsyncLifetime, IOutsideRegistries
                 Task = task,
             },
         };
-        await _host.CommitAsync(change =>
-            change.Update(node with { Description = node.Description with { RunsCommands = true } }).Create(service)
-        );
+        await _host.CommitAsync(change => change.Create(service));
     }
 
     public ValueTask DisposeAsync() => _host.DisposeAsync();

@@ -63,14 +63,12 @@ public sealed partial class MountPlanTests
     }
 
     [Fact]
-    public void Older_engine_takes_a_path_of_the_nodes_or_an_upgrade()
+    public void Other_engine_takes_only_a_path_of_the_nodes()
     {
-        _isOlderEngine = true;
+        _isOtherEngine = true;
         Refuses("./conf:/t:ro", "upgrade it, or write a path that the nodes have");
         Accepts("/srv/conf:/t:ro", "bind /srv/conf /t");
-        (_isOlderEngine, _records) = (false, _records with { OlderNodes = ["w1"] });
-        Advises("./conf:/t:ro", "until they are upgraded");
-        _records = _records with { OlderNodes = [] };
+        _isOtherEngine = false;
         Accepts("./conf:/t:ro", Copy);
     }
 

@@ -15,8 +15,8 @@ public sealed partial class MountPlanTests : IDisposable
     private readonly List<SentArchive> _archives = [];
     private DeployOptions _options = new(Prune: false, ResolveImage.Never, _ => null, WithRegistryAuth: false);
     private ProjectPlan _plan = null!;
-    private StackRecords _records = new([], [], [], [], ["m1", "w1"], [], WaitsForVolumes: true) { TakesData = true };
-    private bool _isOlderEngine;
+    private StackRecords _records = new([], [], [], [], ["m1", "w1"], WaitsForVolumes: true) { TakesData = true };
+    private bool _isOtherEngine;
     private bool _isWritten = true;
     private bool _isSilent;
     private string[] _onFirstNode = [];
@@ -304,7 +304,7 @@ public sealed partial class MountPlanTests : IDisposable
     }
 
     [Fact]
-    public void Older_nodes_get_data_in_an_archive_with_a_warning()
+    public void Engine_without_streams_gets_data_in_an_archive_with_a_warning()
     {
         _records = _records with { TakesData = false };
         Assert.Equal(Filled, Plan("./conf:/t:data"));
@@ -364,7 +364,7 @@ public sealed partial class MountPlanTests : IDisposable
         var stack = StackConversion.ConvertWithBuilds(_files.Load());
         _plan = new ProjectPlan(
             stack,
-            new StackState(stack, _deployed, _archives, _records, _isOlderEngine ? new([], [], []) : survey),
+            new StackState(stack, _deployed, _archives, _records, _isOtherEngine ? new([], [], []) : survey),
             _options
         );
         _warnings.AddRange(_plan.Remarks.Warnings);

@@ -57,18 +57,12 @@ public sealed class EvictionTests : IAsyncLifetime
 
     [Theory]
     [InlineData("the cleanup is off")]
-    [InlineData("a manager is older")]
     [InlineData("they wait for their index")]
     public async Task Push_is_refused_and_all_images_stay_if(string reason)
     {
         var tag = reason == "they wait for their index" ? "" : "latest";
         string[] images = [await PushAsync('a', tag), await PushAsync('b', tag), await PushAsync('c', tag)];
         await ChangeAsync(cluster => cluster with { CleansUp = reason != "the cleanup is off" });
-        var description = new NodeDescription { EngineVersion = "1", GuardsBlobs = reason != "a manager is older" };
-        await _managers.Store.CommitAsync(
-            new StoreTransaction().Update(View.Nodes.Find("m2")! with { Description = description }),
-            default
-        );
 
         using var refused = await _client.PostAsync(
             $"/v2/{App}/blobs/uploads/?digest={DigestOf(Layer('d'))}",

@@ -103,12 +103,9 @@ internal static class NodeMapping
             _ => "unknown",
         };
 
-    /// <summary>An older leader neither tells a node of its drain, nor records its report.</summary>
     private static bool IsLeavingFront(StoreView view, Node node) =>
-        node is { Spec.Availability: NodeAvailability.Drain, Description.LeavesFront: true }
-        && node.Status is { State: NodeState.Ready or NodeState.Suspect, HasLeftFront: false }
-        && SiteCatalog.HasFront(view)
-        && view.Nodes.All(other => other.Manager is null || other.Description.LeavesFront);
+        node is { Spec.Availability: NodeAvailability.Drain, Status: { State: NodeState.Ready or NodeState.Suspect, HasLeftFront: false } }
+        && SiteCatalog.HasFront(view);
 
     private static Wire.ManagerStatus? Manager(Node node, Leadership leadership, IReadOnlyList<ConsensusMember> managers)
     {

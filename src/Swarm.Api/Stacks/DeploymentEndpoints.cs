@@ -25,7 +25,7 @@ internal static class DeploymentEndpoints
         routes.MapGet("/swarm/stacks/{name}/deployments", async context =>
         {
             var view = await access.ReadAsync(context.RequestAborted);
-            var history = new DeploymentHistory(view.RecordsDeployments(), DeploymentWriter.HistoryOf(view, context.RouteString("name")));
+            var history = new DeploymentHistory(IsRecording: true, DeploymentWriter.HistoryOf(view, context.RouteString("name")));
             await context.WriteJsonAsync(history, DeploymentJson.Default.DeploymentHistory);
         });
         routes.MapGet("/swarm/stacks/{name}/deployments/{number}", async context =>

@@ -38,11 +38,10 @@ internal sealed class StackInventory(StoreView view, string stack)
             [.. deployed.SelectMany(AnonymousOf)],
             [.. placed.Distinct()],
             [.. open.Select(node => NameOf(node.Id))],
-            [.. view.Nodes.Where(node => node.Description is { KnowsKinds: false, Hostname.Length: > 0 }).Select(node => NameOf(node.Id))],
             view.Cluster?.WaitsForVolumes == true
         )
         {
-            TakesData = view.Nodes.Where(NodeHealth.TakesTasks).All(node => node.Description.ReportsWrites),
+            TakesData = true,
             Kept = [.. view.Volumes.Where(volume => volume.Anonymous?.Stack == stack).Select(volume => volume.Name)],
             Foreign = [.. ForeignSources()],
         };

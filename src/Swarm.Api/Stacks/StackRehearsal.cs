@@ -109,7 +109,6 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
         var view = copy.Store.View;
         var before = view.Services.FindByName(asked.Name ?? "");
         var spec = await copy.PinImageAsync(WithIds(ServiceSpecReader.Read(asked, networks), view), before?.Spec, cancellation);
-        RequireNewManagers(view, spec);
         var control = copy.ServicesWith(name => NetworkEndpoints.FindName(networks, name));
         control = isRecorded ? control.InDeployment() : control;
         string[] warnings = [.. ServiceEndpoints.WarningsOf(view, spec, before?.Spec)];
@@ -136,20 +135,6 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
                 .LeftBehindBy(service, before)
                 .Select(data => new LeftData(data.Source, Model.TerminalText.Printable(data.Description))),
         ];
-
-    /// <summary>An older leader would give such a task to an older node.</summary>
-    private static void RequireNewManagers(StoreView view, Model.ServiceSpec spec)
-    {
-        var older = view.Nodes.FirstOrDefault(node =>
-            node is { Role: Model.NodeRole.Manager, Description: { RunsProjects: false, Hostname.Length: > 0 } }
-        );
-        if (older is not null && Model.ProjectLabels.AreIn(spec.Task))
-        {
-            throw EngineException.BadRequest(
-                $"manager {older.Description.Hostname} is too old for relative paths and private ports: upgrade it first"
-            );
-        }
-    }
 
     private static Model.ServiceSpec WithIds(Model.ServiceSpec spec, StoreView view)
     {

@@ -31,12 +31,6 @@ internal sealed class ProjectPlan
         var rewritten = chosen.Apply(delivery, Remarks, options.Forces);
         Uploads = delivery.Uploads;
         (Stack, _placement) = new OneMachine(rewritten, state, Mounts, Remarks).Place(options.Node);
-        if (state.Records.OlderNodes is [_, ..] older)
-        {
-            Remarks.Warnings.Add(
-                $"until they are upgraded, these nodes keep neither anonymous volumes nor changed copies: {string.Join(", ", older)}"
-            );
-        }
 
         DataLosses LossesOf(MountPlan plan) => new(stack, state, plan.Mounts, options.Prune);
     }
@@ -74,13 +68,12 @@ internal sealed class ProjectPlan
             let path = secret.Labels.GetValueOrDefault(Model.ProjectLabels.Path)
             where path is not null
             select new SentArchive(secret.Id, secret.Name, path, secret.Labels.GetValueOrDefault(StackLabels.Mark));
-        var records = await client.StackRecordsAsync(new(stack.Name, StackState.SourcesOf(stack)), cancellation)
-            ?? new StackRecords([], [], [], [], [], OlderNodes: ["all"], WaitsForVolumes: false);
+        var records = await client.StackRecordsAsync(new(stack.Name, StackState.SourcesOf(stack)), cancellation);
         var state = new StackState(
             stack,
             [.. deployed.Select(service => service.Spec!)],
             [.. archives],
-            records,
+            records ?? new StackRecords([], [], [], [], [], WaitsForVolumes: false),
             new StackPaths([], [], [])
         );
         if (state.Question() is { } question && await client.StackPathsAsync(question, cancellation) is { } survey)
@@ -89,6 +82,11 @@ internal sealed class ProjectPlan
         }
 
         var plan = new ProjectPlan(stack, state, options);
+        if (records is null)
+        {
+            plan.Remarks.Warnings.Add("this engine has no records, so it may keep neither anonymous volumes nor changed copies");
+        }
+
         foreach (var (comparison, problem) in plan.Remarks.Comparisons)
         {
             plan.Compare(comparison.Source, await client.StackPathsAsync(new([], [], [comparison]), cancellation), problem);

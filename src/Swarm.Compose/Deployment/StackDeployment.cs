@@ -211,10 +211,10 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
             history = await client.TryDeploymentsAsync(stack.Name, cancellation);
         }
 
-        var isRecording = history?.IsRecording == true;
+        var isRecording = history is not null;
         if (!isRecording && Recording is { StopJobs: true } or { Message.Length: > 0 })
         {
-            Warn("a manager is too old to record deployments, so --message and --stop-jobs have no effect");
+            Warn("this engine records no deployments, so --message and --stop-jobs have no effect");
         }
 
         var kept = OwnBuilds.KeptBy(stack, plan.Deployed, history);

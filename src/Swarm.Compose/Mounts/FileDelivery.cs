@@ -38,8 +38,7 @@ internal sealed class FileDelivery(StackState state, Remarks remarks, bool force
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             var (use, data) = (source.Main, source.Main.LineFor(SourceKind.Data));
-            var first =
-                source.Kind == SourceKind.Data ? "Only a single replica on upgraded nodes gets more" : $"If it is data, write {data}";
+            var first = source.Kind == SourceKind.Data ? "Only a single replica gets more" : $"If it is data, write {data}";
             const string others = "Mount only what the task needs, build it into the image, or put it on the nodes and write";
             remarks.Refuse(use, $"cannot send {source.Path}: {e.Message}. {first}. {others} {use.LineFor(SourceKind.Node)}");
             return (null, source);
@@ -98,7 +97,7 @@ internal sealed class FileDelivery(StackState state, Remarks remarks, bool force
                 Uploads.Add(new($"{path}", source.Here, omitted, volume, source.Volume.IsKnown));
                 return null;
             case Delivery.Send when source.Kind == SourceKind.Data && source.Here.HasData(omitted):
-                remarks.Warn(use, $"{path} is sent without its times and .git, which only a single replica on upgraded nodes gets");
+                remarks.Warn(use, $"{path} is sent without its times and .git, which only a single replica gets");
                 return Send(source, omitted);
             case Delivery.Update when !forces:
                 remarks.RefuseExtraFiles(use, volume, (file, _) =>

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Swarm.Api.Wire;
 
 /// <summary>The response to GET /swarm/stacks/NAME/deployments.</summary>
-/// <param name="IsRecording">Whether all managers can carry out a deployment.</param>
+/// <param name="IsRecording">Always true. Clients of release 1.4 record no deployment without it.</param>
 /// <param name="Deployments">Oldest first.</param>
 internal sealed record DeploymentHistory(bool IsRecording, DeploymentInfo[] Deployments);
 

@@ -29,18 +29,16 @@ internal sealed record StackRecordsRequest(string? Name, string[]? Sources);
 /// <param name="Data">Where the sources of the request, and those of its present and removed services, have data.</param>
 /// <param name="Placed">The nodes of its tasks.</param>
 /// <param name="Nodes">The nodes that take tasks. The manager that responds comes first.</param>
-/// <param name="OlderNodes">The nodes that know no kinds of mounts.</param>
 internal sealed record StackRecords(
     ServiceSpec[] Removed,
     StoredSource[] Data,
     AnonymousVolume[] Anonymous,
     PlacedService[] Placed,
     string[] Nodes,
-    string[] OlderNodes,
     bool WaitsForVolumes
 )
 {
-    /// <summary>Whether the managers, and all nodes that take tasks, can take data as a stream.</summary>
+    /// <summary>Whether the engine takes data as a stream. Managers always say so, because clients of release 1.4 need it.</summary>
     public bool TakesData { get; init; }
 
     /// <summary>The paths outside their projects to which the services of other stacks write.</summary>

@@ -3,7 +3,6 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Swarm.Agent;
 using Swarm.Manager.Certificates;
-using Swarm.Manager.Images;
 using Swarm.Manager.Membership;
 using Swarm.Model;
 using Swarm.Proxy;
@@ -280,9 +279,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
         _loops.Run("own subnets", token => network.WatchAsync(_agent.RestartSession, token));
         _parts.Tasks.Cluster.Member = new MemberNetworks(client, _agent, _parts.Time);
         var images = new ImageSources(_channels, Managers, _parts.Random, _parts.Time, _parts.Loggers.CreateLogger<ImageSources>());
-        _parts.Tasks.Images?.Peers.Join(images, () =>
-            Manager is { } manager && new ClusterImages(manager.Store, Work, _parts.Time).AreShared
-        );
+        _parts.Tasks.Images?.Peers.Join(images, areShared: () => Manager is not null);
         _parts.Tasks.Volumes?.Pulls.Start(_channels);
         _role.MaintainMembership();
     }

@@ -37,10 +37,9 @@ internal static class ProjectArchives
             }
 
             var key = RandomNumberGenerator.GetBytes(KeyBytes);
-            var inChunks = access.Store.View.Nodes.All(node => node.Description.KnowsKinds);
             using var blob = storage.Blobs.Begin(2 * MaxBytes);
             storage.Reserve().Take((int)length);
-            await SealedArchive.SealAsync(key, context.Request.Body, box => blob.Append(box), inChunks, context.RequestAborted);
+            await SealedArchive.SealAsync(key, context.Request.Body, box => blob.Append(box), context.RequestAborted);
             var digest = blob.Commit(before: _ => { });
             try
             {

@@ -3,8 +3,9 @@ using Swarm.Security;
 namespace Swarm.Daemon;
 
 /// <summary>
-/// Encrypts the archive of a project. Format 1 is a single box of <see cref="SealedBytes"/>. Format 2 is the byte 2 and a box for each
-/// chunk, whose purpose has the chunk's number. Only the last chunk is not full, so chunks cannot be reordered or cut off unnoticed.
+/// Encrypts the archive of a project. Format 2 is the byte 2 and a box of <see cref="SealedBytes"/> for each chunk, whose purpose has the
+/// chunk's number. Only the last chunk is not full, so chunks cannot be reordered or cut off unnoticed. Format 1, a single box, is only
+/// read.
 /// </summary>
 internal static class SealedArchive
 {
@@ -12,16 +13,8 @@ internal static class SealedArchive
     private const byte Chunked = 2;
     private const int ChunkBytes = 64 << 10;
 
-    /// <param name="inChunks">False for format 1, which older nodes can read. It needs the whole archive in memory.</param>
-    internal static async Task SealAsync(byte[] key, Stream plain, Action<byte[]> write, bool inChunks, CancellationToken cancellation)
+    internal static async Task SealAsync(byte[] key, Stream plain, Action<byte[]> write, CancellationToken cancellation)
     {
-        if (!inChunks)
-        {
-            var whole = await ReadAllAsync([], plain, cancellation);
-            write(SealedBytes.Seal(key, Purpose, whole));
-            return;
-        }
-
         write([Chunked]);
         var chunk = new byte[ChunkBytes];
         for (var (number, count) = (0, chunk.Length); count == chunk.Length; number++)

@@ -12,7 +12,7 @@ public sealed class RegistryQueries(ImageStore images, RegistryClient registry, 
     public bool PrefersOffline { get; set; }
 
     /// <summary>
-    /// Returns whether all nodes of the cluster load images from each other, so that services can use the digest of an image
+    /// Returns whether this node is a manager. Other nodes then load its images, so that services can use the digest of an image
     /// that no registry has.
     /// </summary>
     public Func<bool> IsShared { get; set; } = static () => false;

@@ -32,11 +32,6 @@ public sealed class NodeControl(IObjectStore store)
                     transaction.Update(EnsureDemotable(view, node, members));
                 }
 
-                if (node.Spec.Role == NodeRole.Worker && spec.Role == NodeRole.Manager)
-                {
-                    Sites.AccessRules.EnsurePromotable(view, node);
-                }
-
                 Commits.EnsureVersion(node.Meta.Version, version);
                 var updated = WithSpec(view, node, spec);
                 return (transaction.Update(updated), updated);

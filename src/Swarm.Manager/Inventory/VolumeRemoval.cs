@@ -134,9 +134,7 @@ internal sealed class VolumeRemoval(IObjectStore store, VolumeControl volumes, T
         }
         catch (RpcFault fault)
         {
-            var isOlder = map.View.Nodes.Find(nodeId)?.Description.ReportsWrites == false && fault.Status == RpcStatus.InvalidArgument;
-            var reason = isOlder ? $"it is too old: upgrade it, or run `swarm volume rm {copy.Name}` there" : fault.Message;
-            throw new ControlException(409, $"node {map.NameOfNode(nodeId)}: {reason}", fault);
+            throw new ControlException(409, $"node {map.NameOfNode(nodeId)}: {fault.Message}", fault);
         }
     }
 }

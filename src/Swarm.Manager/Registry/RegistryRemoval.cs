@@ -21,7 +21,7 @@ internal sealed class RegistryRemoval(IObjectStore store)
             return false;
         }
 
-        if (image is not null && IsSafe(store.View))
+        if (image is not null)
         {
             await DeleteUnneededAsync(image, cancellation);
         }
@@ -55,10 +55,6 @@ internal sealed class RegistryRemoval(IObjectStore store)
         }
     }
 
-    /// <summary>A push through an older manager would not notice that a blob of its manifest is being deleted.</summary>
-    private static bool IsSafe(StoreView view) =>
-        !view.Nodes.Any(node => node is { Role: NodeRole.Manager, Description: { GuardsBlobs: false, EngineVersion.Length: > 0 } });
-
     private static bool IsClaimed(StoreView view, string repository, string digest) =>
         view.RegistryBlobs.Find(digest)?.LinkOf(repository) is { IsClaimed: true } link && view.Now - link.LinkedAt < ClaimLifetime;
 
@@ -67,7 +63,7 @@ internal sealed class RegistryRemoval(IObjectStore store)
 
     private static RegistryManifest? Choose(StoreView view, Func<RegistryManifest, bool> helps)
     {
-        if (view.Cluster is not { CleansUp: true } || view.RegistryManifests.Count == 0 || !IsSafe(view))
+        if (view.Cluster is not { CleansUp: true } || view.RegistryManifests.Count == 0)
         {
             return null;
         }

@@ -77,7 +77,7 @@ internal sealed class VolumePlacement(StoreView view, NodeTable nodes, FilterPip
     private ServiceVolume Bind(ServiceVolume volume, SwarmTask task, NodeInfo node)
     {
         var isWatched = _map.ClaimsOf(task).Any(claim => claim.Name == volume.Name && UnwrittenVolumes.BeginsAnywhere(task, claim));
-        var first = isWatched && node.Node.Description.ReportsWrites ? VolumeWrites.None : VolumeWrites.Unknown;
+        var first = isWatched ? VolumeWrites.None : VolumeWrites.Unknown;
         return volume with
         {
             NodeId = node.Id,

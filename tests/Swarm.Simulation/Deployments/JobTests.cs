@@ -255,19 +255,6 @@ public sealed class JobTests : DeploymentTest
     }
 
     [Fact]
-    public void Cluster_with_an_older_manager_records_nothing()
-    {
-        var older = new Node
-        {
-            Id = "older",
-            Role = NodeRole.Manager,
-            Description = new() { EngineVersion = "1.3.0" },
-        };
-        World.Call(() => World.Write(new StoreTransaction().Create(older)));
-        Assert.Equal(412, Assert.Throws<ControlException>(() => Begin(new Shop(2))).Status);
-    }
-
-    [Fact]
     public void Version_that_has_run_before_waits_again_without_a_deployment()
     {
         foreach (var image in new[] { "image:2", "image:1" })

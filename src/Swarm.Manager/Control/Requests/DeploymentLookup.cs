@@ -41,8 +41,4 @@ internal static class DeploymentLookup
         from step in deployment.Steps
         where step.Staged is not null
         select new Service { Id = step.ServiceId, Spec = step.Staged! };
-
-    /// <summary>Returns whether every manager would carry out a deployment. One that has only just joined has no version yet.</summary>
-    internal static bool RecordsDeployments(this StoreView view) =>
-        !view.Nodes.Any(node => node is { Role: NodeRole.Manager, Description: { RunsDeployments: false, EngineVersion.Length: > 0 } });
 }

@@ -90,11 +90,6 @@ internal sealed class DeploymentControl(
 
     private static (StoreTransaction, Deployment) Begin(StoreView view, Deployment next, bool stopsJobs)
     {
-        if (!view.RecordsDeployments())
-        {
-            throw new ControlException(Unrecordable, "a manager of this cluster is too old to carry out a deployment");
-        }
-
         if (Codec.Serialize(next).Length > Succession.MaxBytes)
         {
             throw new ControlException(

@@ -49,13 +49,5 @@ internal static class AccessConditions
                 $"deploy that service again, or open the address by adding it to a site whose access labels are {AccessLabels.None}"
             );
         }
-
-        foreach (var node in AccessRules.OlderNodes(view).Where(_ => services.Count > 0))
-        {
-            var message = $"node {node.Description.Hostname} is too old for private sites and ports, so it does not serve them";
-            yield return node.Role == NodeRole.Manager
-                ? Condition.Failure(Topic, node.Id, $"{message}. As the leader, it would open the ports to all", "upgrade or demote it")
-                : Condition.Warning(Topic, node.Id, message, "upgrade it");
-        }
     }
 }

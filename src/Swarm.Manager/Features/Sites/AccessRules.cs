@@ -8,7 +8,7 @@ namespace Swarm.Manager.Sites;
 internal static class AccessRules
 {
     /// <param name="current">The spec that is updated, or <c>null</c>.</param>
-    /// <exception cref="ControlException">400: the labels do not fit, the users cannot be read, or a node is too old.</exception>
+    /// <exception cref="ControlException">400: the labels do not fit, the users cannot be read, or a manager is too old.</exception>
     internal static void Check(StoreView view, ServiceSpec spec, ServiceSpec? current)
     {
         var setsNone = WithNone(spec).Except(WithNone(current ?? new())).Any();
@@ -38,12 +38,6 @@ internal static class AccessRules
         if (ProblemOfUsers(view, spec) is { } problem)
         {
             throw ControlException.Invalid($"label {AccessLabels.SiteUsers}: {problem}");
-        }
-
-        var added = AccessLabels.In(spec).Except(AccessLabels.In(current ?? new()));
-        if (added.FirstOrDefault() is { } label && OlderNodes(view).FirstOrDefault() is { } older)
-        {
-            throw ControlException.Invalid($"node {older.Description.Hostname} is too old for the label {label}: upgrade it first");
         }
     }
 
@@ -76,23 +70,6 @@ internal static class AccessRules
     internal static string? ProblemOfUsers(StoreView view, ServiceSpec spec) =>
         SiteLabels.Find(spec)?.Guard?.UsersSecret is [_, ..] name ? UsersFile.ProblemOf(view.Secrets.FindByName(name), name) : null;
 
-    /// <exception cref="ControlException">400: as the leader, the node would ignore the labels that services have.</exception>
-    internal static void EnsurePromotable(StoreView view, Node node)
-    {
-        if (IsOlder(node) && view.ProtectedServices().FirstOrDefault() is { } service)
-        {
-            throw ControlException.Invalid(
-                $"node {node.Description.Hostname} is too old to keep service {service.UniqueName} private as a manager: upgrade it first"
-            );
-        }
-    }
-
-    /// <summary>A manager that is down may return as the leader. A worker that returns gets no private site and no limited port.</summary>
-    internal static IEnumerable<Node> OlderNodes(StoreView view) =>
-        view
-            .Nodes.Where(IsOlder)
-            .Where(node => node.Spec.Role == NodeRole.Manager || node.Role == NodeRole.Manager || node.Status.State != NodeState.Down);
-
     private static void Refuse(string? reason)
     {
         if (reason is not null)
@@ -107,6 +84,4 @@ internal static class AccessRules
     /// <summary>As the leader, such a manager would close the site or the ports.</summary>
     private static bool MisreadsNone(Node node) =>
         node is { Role: NodeRole.Manager, Description: { KnowsNone: false, EngineVersion.Length: > 0 } };
-
-    private static bool IsOlder(Node node) => node.Description is { LimitsAccess: false, EngineVersion.Length: > 0 };
 }

@@ -112,7 +112,7 @@ internal static class AutomaticDeployment
 
     private static List<Service> JobsOf(StoreView view, Service service)
     {
-        if (service.Job is not null || !view.RecordsDeployments())
+        if (service.Job is not null)
         {
             return [];
         }

@@ -7,7 +7,7 @@ namespace Swarm.Manager.Volumes;
 /// <summary>Says which volumes have nothing that a task could not also get on another node. They never keep it from starting.</summary>
 internal static class UnwrittenVolumes
 {
-    /// <summary>An older node reports no writes, so there may have been some.</summary>
+    /// <summary>A node that was last seen with a release before 1.4 has reported no writes, so there may have been some.</summary>
     internal static bool IsUnwritten(this VolumeMap map, ServiceVolume volume) =>
         volume.Writes == VolumeWrites.None
         && map.View.Nodes.Find(volume.NodeId)?.Description.ReportsWrites != false

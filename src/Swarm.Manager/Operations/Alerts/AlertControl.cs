@@ -26,7 +26,6 @@ internal sealed class AlertControl(IObjectStore store, TimeProvider time)
         return CommitAsync(
             view =>
             {
-                EnsureManagersKnowAlerts(view);
                 if (view.Alerting is not { } record)
                 {
                     return new StoreTransaction().Create(new Alerting { Receivers = [receiver] });
@@ -97,26 +96,11 @@ internal sealed class AlertControl(IObjectStore store, TimeProvider time)
         );
 
     internal Task LimitBackupAgeAsync(TimeSpan age, CancellationToken cancellation) =>
-        CommitAsync(
-            view =>
-            {
-                EnsureManagersKnowAlerts(view);
-                return new StoreTransaction().Update(view.Cluster! with { MaxBackupAge = Checked(age) });
-            },
-            cancellation
-        );
+        CommitAsync(view => new StoreTransaction().Update(view.Cluster! with { MaxBackupAge = Checked(age) }), cancellation);
 
     private static AlertReceiver Find(StoreView view, string name) =>
         view.Alerting?.Receivers.FirstOrDefault(receiver => receiver.Name == name)
         ?? throw ControlException.NotFound($"there is no receiver {Checked(name)}");
-
-    private static void EnsureManagersKnowAlerts(StoreView view)
-    {
-        if (ClusterFailures.OfOldManagers(view).FirstOrDefault() is { } old)
-        {
-            throw new ControlException(409, $"{old.Message}; {old.Remedy}");
-        }
-    }
 
     /// <summary>ntfy has the same rule for its topics.</summary>
     private static bool IsName(string text) =>

@@ -56,7 +56,7 @@ internal sealed class AlertLoop(IObjectStore store, AlertSender sender, Conditio
                 }
 
                 var problems = couriers.Select(courier => courier.Problem).OfType<Condition>();
-                section.Replace(ClusterFailures.ReceiverTopic, problems.Concat(ClusterFailures.OfOldManagers(view)));
+                section.Replace(ClusterFailures.ReceiverTopic, problems);
                 await Task.Delay(Interval, time, leading);
             }
         }

@@ -49,17 +49,6 @@ internal static class ClusterFailures
         return view.Nodes.Select(Absence).Concat(ofCluster).Concat(ofNodes).OfType<Failure>();
     }
 
-    /// <summary>A node that has only just joined has no description yet.</summary>
-    internal static IEnumerable<Condition> OfOldManagers(StoreView view) =>
-        from node in view.Nodes
-        where node is { Role: NodeRole.Manager, Description: { SendsAlerts: false, EngineVersion.Length: > 0 } }
-        select Condition.Failure(
-            ReceiverTopic,
-            node.Id,
-            $"manager {node.Description.Hostname} would send no alerts as the leader",
-            "upgrade it: swarm machine init --upgrade"
-        );
-
     /// <summary>Returns whether a failure could be present although it is not found.</summary>
     /// <param name="ledFor">How long this manager has been the leader.</param>
     internal static bool IsOutOfSight(StoreView view, Alert alert, TimeSpan ledFor)

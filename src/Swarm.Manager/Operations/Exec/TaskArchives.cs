@@ -48,7 +48,6 @@ internal sealed class TaskArchives(IObjectStore store, INodeWorkClient client)
         var view = await store.ReadAsync(cancellation);
         var task = view.Task(request.TaskId);
         var node = TaskExecs.NodeOf(view, task);
-        TaskExecs.RequireUpgraded(node);
         try
         {
             var input = InputAsync(request with { TaskId = task.Id }, archive, cancellation);

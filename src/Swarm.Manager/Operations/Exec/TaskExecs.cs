@@ -43,7 +43,6 @@ public sealed class TaskExecs(IObjectStore store, INodeWorkClient client)
     internal TaskExec OfMainProcess(SwarmTask task)
     {
         var (node, container) = (NodeOf(store.View, task), task.Spec.Container);
-        RequireUpgraded(node);
         var command = new TaskExecCommand
         {
             Arguments = [.. container.Command.Concat(container.Args).DefaultIfEmpty("")],
@@ -52,14 +51,6 @@ public sealed class TaskExecs(IObjectStore store, INodeWorkClient client)
             IsMainProcess = true,
         };
         return New(task, node, command);
-    }
-
-    internal static void RequireUpgraded(Node node)
-    {
-        if (!node.Description.RunsCommands)
-        {
-            throw new ControlException(409, $"node {node.Description.Hostname} has an older version, which does not know this command");
-        }
     }
 
     /// <exception cref="ControlException">The node was removed or is down.</exception>

@@ -21,16 +21,6 @@ public sealed class ClusterImages(
     /// <summary>Time for the nodes to respond. Those that do not are skipped.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>
-    /// Whether every node can load images from other nodes. Nodes of earlier versions cannot: they would fail to run an
-    /// image that is pinned to a digest which no registry has. Nodes that are down or have never registered do not
-    /// count.
-    /// </summary>
-    public bool AreShared =>
-        store.View.Nodes.All(node =>
-            node.Description.SharesImages || node.Status.State == NodeState.Down || node.Description.Hostname.Length == 0
-        );
-
     /// <inheritdoc/>
     public async Task<FindHoldersResponse> FindHoldersAsync(NodeIdentity caller, FindHoldersRequest request, CancellationToken cancellation)
     {
@@ -48,8 +38,8 @@ public sealed class ClusterImages(
         FindOnOtherManagersAsync(request.Reference, caller.NodeId, cancellation);
 
     /// <summary>Returns the newest image that was built, loaded or tagged on any manager, or an empty response.</summary>
-    internal async Task<FindImageResponse> FindOnManagersAsync(string tag, CancellationToken cancellation) =>
-        AreShared ? await FindOnOtherManagersAsync(tag, nodeId: "", cancellation) : new();
+    internal Task<FindImageResponse> FindOnManagersAsync(string tag, CancellationToken cancellation) =>
+        FindOnOtherManagersAsync(tag, nodeId: "", cancellation);
 
     /// <summary>Returns when an image with a digest was created, or the earliest time if no node has it.</summary>
     internal async Task<DateTimeOffset> CreationOfAsync(string image, CancellationToken cancellation) =>
@@ -88,7 +78,7 @@ public sealed class ClusterImages(
         }
 
         var isUnchanged = before?.Task.Container.Image == image && before.Task.ForceUpdate == spec.Task.ForceUpdate;
-        if (isUnchanged || !AreShared)
+        if (isUnchanged)
         {
             return spec;
         }
@@ -174,9 +164,7 @@ public sealed class ClusterImages(
         using var timeout = new CancellationTokenSource(Timeout, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         var request = new FindImageRequest { Reference = reference };
-        var nodes = store.View.Nodes.Where(node =>
-            node.Status.State == NodeState.Ready && node.Description.SharesImages && condition(node)
-        );
+        var nodes = store.View.Nodes.Where(node => node.Status.State == NodeState.Ready && condition(node));
         var answers = await Task.WhenAll(nodes.Select(AskAsync));
         cancellation.ThrowIfCancellationRequested();
         return [.. answers.Where(one => one.Image.Reference.Length > 0)];

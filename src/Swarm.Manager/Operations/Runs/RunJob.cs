@@ -73,12 +73,6 @@ internal sealed record RunJob(Service Job, SwarmTask Task)
         {
             throw new ControlException(429, $"service {origin.UniqueName} has reached the limit of {MaxPerService} commands at once");
         }
-
-        // As the leader, an older manager would take it for an ordinary job, and might run it again.
-        foreach (var manager in view.Nodes.Where(node => node is { Role: NodeRole.Manager, Description.Hostname.Length: > 0 }))
-        {
-            Exec.TaskExecs.RequireUpgraded(manager);
-        }
     }
 
     private static TaskSpec SpecOf(TaskSpec spec, RunCommand command, Node? node) =>

@@ -15,7 +15,6 @@ internal sealed class FilterPipeline(TaskNeeds needs, Func<INodeFilter, bool>? i
         new PluginFilter(),
         new ConstraintFilter(),
         new PlatformFilter(),
-        new VersionFilter(),
         new BindHomeFilter(),
         new AwaitedDataFilter(),
         new HostPortFilter(),

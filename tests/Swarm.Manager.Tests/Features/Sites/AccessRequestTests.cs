@@ -47,33 +47,6 @@ public sealed partial class AccessRequestTests
         await RefusedAsync(limited with { Task = limited.Task with { Networks = [new() { Target = "host" }] } }, "on the network host");
         var misplaced = new ContainerSpec { Image = "busybox", Labels = Spec("swarm.http.allow=10.0.0.1").Annotations.Labels };
         await RefusedAsync(Spec("swarm.http=a.test") with { Task = new() { Container = misplaced } }, "protects nothing on containers");
-
-        await CreateAsync(
-            new Node
-            {
-                Id = "old",
-                Description = new() { Hostname = "w1", EngineVersion = "1.3" },
-                Status = new() { State = NodeState.Ready },
-            }
-        );
-        await RefusedAsync(WithPort(limited, PublishMode.Ingress), "node w1 is too old");
-    }
-
-    [Fact]
-    public async Task Older_worker_is_not_promoted_while_a_service_is_private()
-    {
-        await _services.CreateAsync(Spec("swarm.http=a.test;swarm.http.allow=10.0.0.1"), default);
-        await CreateAsync(
-            new Node
-            {
-                Id = "old",
-                Description = new() { Hostname = "w1", EngineVersion = "1.3" },
-            }
-        );
-        var refusal = await Assert.ThrowsAsync<ControlException>(() =>
-            new NodeControl(_store).UpdateAsync("old", _store.View.Index, new() { Role = NodeRole.Manager }, default)
-        );
-        Assert.Contains("too old to keep service shop private", refusal.Message);
     }
 
     [Theory]

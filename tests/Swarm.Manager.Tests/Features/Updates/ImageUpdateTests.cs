@@ -28,13 +28,7 @@ public sealed class ImageUpdateTests : IOutsideRegistries
         var (store, time) = (_cluster.Loops.Store, _cluster.Loops.Time);
         _follower = new ImageFollower(store, new ClusterImages(store, nodes, time), this, time);
         _loop = new ImageUpdateLoop(store, _follower, time, NullLogger<ImageUpdateLoop>.Instance);
-        _cluster.Loops.Node("node0", node =>
-            node with
-            {
-                Role = NodeRole.Manager,
-                Description = node.Description with { SharesImages = true },
-            }
-        );
+        _cluster.Loops.Node("node0", node => node with { Role = NodeRole.Manager });
     }
 
     private IEnumerable<ImageUpdateState> States => _cluster.Service.ImageUpdates?.History.Select(one => one.State) ?? [];

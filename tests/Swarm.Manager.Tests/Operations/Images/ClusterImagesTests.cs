@@ -132,17 +132,6 @@ public sealed class ClusterImagesTests
     }
 
     [Fact]
-    public async Task Nothing_is_pinned_while_a_node_cannot_load_images_from_others()
-    {
-        Put("m1", "app", created: 1);
-        Add("old", NodeRole.Worker, sharesImages: false);
-        Assert.Equal("app", (await PinAsync("app")).Task.Container.Image);
-        var old = _store.View.Nodes.Find("old")!;
-        await _store.CommitAsync(new StoreTransaction().Update(old with { Status = new NodeStatus { State = NodeState.Down } }), None);
-        Assert.Equal("app:latest@sha256:m1", (await PinAsync("app")).Task.Container.Image);
-    }
-
-    [Fact]
     public async Task Holders_are_the_other_nodes_that_have_the_content()
     {
         foreach (var node in (string[])["m2", "m3", "w1"])
@@ -175,7 +164,7 @@ public sealed class ClusterImagesTests
             Architecture = "amd64",
         };
 
-    private void Add(string id, NodeRole role, bool sharesImages = true) =>
+    private void Add(string id, NodeRole role) =>
         Assert.True(
             _store
                 .CommitAsync(
@@ -184,7 +173,7 @@ public sealed class ClusterImagesTests
                         {
                             Id = id,
                             Role = role,
-                            Description = new NodeDescription { Hostname = id, SharesImages = sharesImages },
+                            Description = new NodeDescription { Hostname = id },
                             Status = new NodeStatus { State = NodeState.Ready, Address = id },
                         }
                     ),

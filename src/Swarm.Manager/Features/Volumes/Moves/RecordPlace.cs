@@ -12,7 +12,7 @@ internal static class RecordPlace
         var next = MoveSteps.KeepOthers(volume) with { NodeId = "", Move = null, FirstTaskId = "", Doubt = VolumeDoubt.None };
         if (volume.NodeId.Length > 0 && map.IsUnwritten(volume))
         {
-            var writes = map.View.Nodes.Find(used)?.Description.ReportsWrites == true ? VolumeWrites.None : VolumeWrites.Unknown;
+            var writes = map.View.Nodes.Find(used) is null ? VolumeWrites.Unknown : VolumeWrites.None;
             return next with { Writes = writes, OutdatedNodeIds = [.. volume.OutdatedNodeIds.Union([volume.NodeId])] };
         }
 

@@ -96,10 +96,6 @@ public sealed partial class VolumeControl
     private static (StoreTransaction, ServiceVolume) BeginFill(VolumeMap map, string name, string node, bool replaces, string joins)
     {
         var target = NodeOf(map.View, node);
-        if (!target.Description.ReportsWrites)
-        {
-            throw Conflict($"node {map.NameOfNode(target.Id)} is too old to take the data of a project: upgrade it");
-        }
 
         if (map.Named(name).OrderByDescending(volume => volume.NodeId == target.Id).FirstOrDefault() is not { } known)
         {
