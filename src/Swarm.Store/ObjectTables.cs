@@ -51,7 +51,7 @@ internal sealed class ObjectTables(TimeProvider machineTime)
         return results;
     }
 
-    /// <summary>Leaders of older versions stamp entries with the time of day, which can run backwards.</summary>
+    /// <summary>Entries of older versions have the time of day, which can run backwards.</summary>
     private StoreView At(DateTimeOffset time)
     {
         _view.Clock.Reach(time);

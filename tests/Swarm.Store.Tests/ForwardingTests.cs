@@ -57,34 +57,6 @@ public sealed class ForwardingTests
         Assert.True(calls.Count < 150, $"{calls.Count} calls for 300 transactions");
     }
 
-    [Fact]
-    public async Task Transactions_ignored_by_a_leader_of_the_first_version_are_sent_again()
-    {
-        await using var cluster = await RaftTestCluster.FoundAsync("a");
-        await cluster.LeaderAsync();
-        await cluster.GrowAsync("b");
-        var follower = await FollowerAsync(cluster);
-
-        // The first version reads only the first field, which contains one transaction.
-        cluster.Network.Intercept = (_, _, request) =>
-            request.Span[0] != Commit
-                ? request
-                : (byte[])
-                    [Commit, .. Codec.Serialize(new LogTransaction { Changes = Codec.Deserialize<ForwardRequest>(request[1..]).Changes })];
-        var results = await cluster.Run(
-            Task.WhenAll(
-                Enumerable
-                    .Range(0, 20)
-                    .Select(i =>
-                        cluster[follower].CommitAsync(new StoreTransaction().Create(new Node { Id = $"n{i}" }), CancellationToken.None)
-                    )
-            )
-        );
-
-        Assert.All(results, result => Assert.Equal(CommitStatus.Committed, result.Status));
-        Assert.Equal(20, cluster[follower].View.Nodes.Count);
-    }
-
     /// <summary>
     /// If the leader changes during the test, as it may on a busy machine, the outcome becomes known and must be
     /// correct.

@@ -88,17 +88,10 @@ public interface IConsensus : IPeerHandler, IAsyncDisposable
     /// <summary>
     /// Linearizable read barrier: the leader confirms its leadership with a majority, and the call returns once this
     /// node has applied everything committed before the call. Returns a term in which that leader leads: entries of
-    /// earlier terms are applied here or never will be. Returns 0 if the leader runs a version that does not report it.
+    /// earlier terms are applied here or never will be.
     /// </summary>
     /// <exception cref="NoLeaderException">No leader answered in time.</exception>
     ValueTask<long> ReadBarrierAsync(CancellationToken cancellation);
-
-    /// <summary>
-    /// Leader: announces new commits to the members immediately because one of them is waiting. Otherwise they learn of
-    /// them with the next heartbeat. Costs a replication round, so prefer to report a commit in the reply to the
-    /// waiting node, which then calls <see cref="LearnCommit"/>.
-    /// </summary>
-    void AnnounceCommits();
 
     /// <summary>
     /// Records that the leader of <paramref name="term"/> committed its entry at <paramref name="index"/>, so this node

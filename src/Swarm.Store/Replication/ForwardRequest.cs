@@ -4,10 +4,7 @@ using Swarm.Model;
 
 namespace Swarm.Store.Replication;
 
-/// <summary>
-/// A batch of transactions that a follower forwards to the leader. Leaders of the first version read it as a
-/// <see cref="LogTransaction"/>: they commit and answer only the first one, and the others are sent again.
-/// </summary>
+/// <summary>A batch of transactions that a follower forwards to the leader. <see cref="Changes"/> is the first one.</summary>
 [MessagePackObject]
 public sealed record ForwardRequest : VersionedRecord
 {
@@ -17,14 +14,11 @@ public sealed record ForwardRequest : VersionedRecord
     [Key(1)]
     public ImmutableArray<LogTransaction> More { get; init; } = [];
 
-    /// <summary>
-    /// The leadership for which the transactions are intended; they are never appended in a later one. 0 if the
-    /// follower runs an older version, which must be notified of its commits by a replication round.
-    /// </summary>
+    /// <summary>The leadership for which the transactions are intended; they are never appended in a later one.</summary>
     [Key(2)]
     public long Term { get; init; }
 
-    /// <summary>The owner of each transaction. Older leaders do not write owners into the log.</summary>
+    /// <summary>The owner of each transaction.</summary>
     [Key(3)]
     public ImmutableArray<TransactionOwner> Owners { get; init; } = [];
 
@@ -38,8 +32,6 @@ public sealed record ForwardRequest : VersionedRecord
         };
 
     internal ImmutableArray<LogTransaction> Transactions() => [new LogTransaction { Changes = Changes }, .. More];
-
-    internal TransactionOwner OwnerOf(int transaction) => transaction < Owners.Length ? Owners[transaction] : TransactionOwner.None;
 }
 
 /// <summary>The leader's reply to a <see cref="ForwardRequest"/>.</summary>
@@ -59,10 +51,7 @@ public sealed record ForwardAnswer
     [Key(3)]
     public string? ObjectId { get; init; }
 
-    /// <summary>
-    /// One reply per transaction of <see cref="ForwardRequest.More"/>. An older leader returns fewer; the missing ones
-    /// were not appended.
-    /// </summary>
+    /// <summary>One reply per transaction of <see cref="ForwardRequest.More"/>.</summary>
     [Key(4)]
     public ImmutableArray<ForwardAnswer> More { get; init; } = [];
 

@@ -27,8 +27,6 @@ internal sealed class Forwarder : IAsyncDisposable
     private readonly IPeerTransport _transport;
     private readonly TimeProvider _time;
     private readonly Task _loop;
-    private volatile LeaderFeatures _leaderFeatures = new(0, false);
-    private volatile LeaderFeatures _previousLeaderFeatures = new(0, false);
 
     internal Forwarder(IConsensus consensus, IPeerTransport transport, TimeProvider time)
     {
@@ -48,14 +46,6 @@ internal sealed class Forwarder : IAsyncDisposable
         long term,
         CancellationToken cancellation
     ) => Queued.RunAsync(_queue.Writer, transaction, owner, term, cancellation);
-
-    /// <summary>
-    /// Returns whether the leader of that term writes transaction owners into the log. Leaders of older versions do
-    /// not.
-    /// </summary>
-    internal bool LogsOwners(long term) =>
-        _leaderFeatures is { LogsOwners: true } now && now.Term == term
-        || _previousLeaderFeatures is { LogsOwners: true } before && before.Term == term;
 
     /// <summary>Cancels the calls to all other leaders, whose replies are no longer needed.</summary>
     internal void OnLeaderChanged(string leader) => _pending.OnLeaderChanged(leader);
@@ -119,11 +109,6 @@ internal sealed class Forwarder : IAsyncDisposable
             return [];
         }
 
-        if (_leaderFeatures.Term != term && !await ProbeLeaderAsync(term))
-        {
-            return [];
-        }
-
         using var pending = _pending.Add(leader);
         if (_consensus.Leadership != leadership)
         {
@@ -155,43 +140,6 @@ internal sealed class Forwarder : IAsyncDisposable
     }
 
     /// <summary>
-    /// Determines the features of a new leader: one that reports its term also logs owners. Returns false if it is no
-    /// longer the leader.
-    /// </summary>
-    private async Task<bool> ProbeLeaderAsync(long term)
-    {
-        using var timer = new CancellationTokenSource(_consensus.WithElection(ReplicatedStore.ReadTimeout), _time);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, _lifetime.Token);
-        var reported = 0L;
-        try
-        {
-            reported = await _consensus.ReadBarrierAsync(linked.Token);
-        }
-        catch (NoLeaderException)
-        {
-            return false;
-        }
-        catch (OperationCanceledException) when (!_lifetime.IsCancellationRequested)
-        {
-            // A replica with a full disk applies nothing, but can still forward its writes.
-        }
-        catch (OperationCanceledException)
-        {
-            return false;
-        }
-
-        if (reported != 0 && reported != term)
-        {
-            return false;
-        }
-
-        // Concurrent probes of the same leader write the same values.
-        _previousLeaderFeatures = _leaderFeatures.Term == term ? _previousLeaderFeatures : _leaderFeatures;
-        _leaderFeatures = new LeaderFeatures(term, reported == term);
-        return true;
-    }
-
-    /// <summary>
     /// Waits for the commit on this replica. A replica that lags, for example because its disk is full, must not turn a
     /// known outcome into an unknown one.
     /// </summary>
@@ -208,6 +156,4 @@ internal sealed class Forwarder : IAsyncDisposable
             // The transaction is committed even if this replica is late or shutting down.
         }
     }
-
-    private sealed record LeaderFeatures(long Term, bool LogsOwners);
 }

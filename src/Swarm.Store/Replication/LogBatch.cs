@@ -19,7 +19,7 @@ public sealed record LogBatch : VersionedRecord
     [Key(2)]
     public ImmutableArray<LogTransaction> Transactions { get; init; } = [];
 
-    /// <summary>The owner of each transaction. Older versions write fewer or none.</summary>
+    /// <summary>The owner of each transaction. Entries of older versions have fewer or none.</summary>
     [Key(3)]
     public ImmutableArray<TransactionOwner> Owners { get; init; } = [];
 }

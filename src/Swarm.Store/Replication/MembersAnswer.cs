@@ -14,9 +14,9 @@ public sealed record MembersAnswer
     [Key(0)]
     public ImmutableArray<MemberStanding> Members { get; init; } = [];
 
-    /// <summary>The store's time on that manager, or <c>null</c> if it runs an older version.</summary>
+    /// <summary>The store's time on that manager.</summary>
     [Key(1)]
-    public DateTimeOffset? Time { get; init; }
+    public DateTimeOffset Time { get; init; }
 
     internal static MembersAnswer Of(IReadOnlyList<ConsensusMember> members) =>
         new()

@@ -156,7 +156,7 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
         }
         catch (Exception e) when (e is IOException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
-            // The leader is unreachable, or runs a version without this request.
+            // The leader is unreachable.
             return null;
         }
     }
@@ -219,17 +219,13 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
         var transactions = forwarded.Transactions();
         var leadership = Leadership;
         var results =
-            leadership.IsLeader && (forwarded.Term == 0 || forwarded.Term == leadership.Term)
+            leadership.IsLeader && forwarded.Term == leadership.Term
                 ? await Task.WhenAll(
                     transactions.Select(
-                        (transaction, i) => _batcher.CommitAsync(transaction, forwarded.OwnerOf(i), leadership.Term, cancellation)
+                        (transaction, i) => _batcher.CommitAsync(transaction, forwarded.Owners[i], leadership.Term, cancellation)
                     )
                 )
                 : new CommitResult?[transactions.Length];
-        if (forwarded.Term == 0 && results.Any(result => result is { IsCommitted: true }))
-        {
-            _consensus.AnnounceCommits();
-        }
 
         return Codec.Serialize(
             ForwardAnswer.Of(results[0]) with
@@ -301,9 +297,7 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
 
                 if (later)
                 {
-                    return own.MayBeMissed || !(leadership.IsLeader || _forwarder.LogsOwners(leadership.Term))
-                        ? new CommitResult(CommitStatus.Unknown, 0, null)
-                        : null;
+                    return own.MayBeMissed ? new CommitResult(CommitStatus.Unknown, 0, null) : null;
                 }
             }
             catch (Exception e) when (e is NoLeaderException or OperationCanceledException && !cancellation.IsCancellationRequested)

@@ -37,7 +37,7 @@ internal sealed class StateComparison(StoreState state, IConsensus consensus, IP
         }
         catch (Exception e) when (e is IOException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
-            // The leader is unreachable, or runs a version without this request.
+            // The leader is unreachable.
             return null;
         }
         finally

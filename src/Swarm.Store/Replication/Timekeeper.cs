@@ -38,7 +38,7 @@ internal sealed class Timekeeper(ReplicatedStore store, TimeProvider time)
         }
     }
 
-    /// <summary>Managers of older versions store the time of day, so a leader beside one begins no earlier than that.</summary>
+    /// <summary>The records of early releases have the time of day, so a leader that finds them begins no earlier than that.</summary>
     internal void BeginTerm()
     {
         if (store.View.Nodes.Any(node => node is { Manager: not null, Description: { EngineVersion.Length: > 0, HasStoreTime: false } }))
@@ -57,7 +57,7 @@ internal sealed class Timekeeper(ReplicatedStore store, TimeProvider time)
                 return false;
             }
 
-            store.View.Clock.Set(answer.Time ?? time.GetUtcNow());
+            store.View.Clock.Set(answer.Time);
         }
 
         _followed = leadership;

@@ -23,8 +23,6 @@ internal sealed class FakeConsensus(params string[] voters) : IConsensus
 
     public int MaxEntrySize => 1 << 20;
 
-    public void AnnounceCommits() { }
-
     public void LearnCommit(long index, long term) { }
 
     internal bool AddSucceeds { get; set; } = true;

@@ -149,17 +149,6 @@ public sealed class MemoryCluster : IDisposable
             }
         });
 
-    internal void Announce(MemoryConsensus leader) => After(_options.Latency, () =>
-        {
-            if (_leader == leader.NodeId)
-            {
-                foreach (var node in _up.Values.Where(node => Connected(node.NodeId, leader.NodeId)))
-                {
-                    CatchUp(node);
-                }
-            }
-        });
-
     internal void Learn(MemoryConsensus node)
     {
         lock (_lock)

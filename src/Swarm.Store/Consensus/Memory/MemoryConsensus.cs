@@ -50,8 +50,6 @@ internal sealed class MemoryConsensus(MemoryCluster cluster, string nodeId, IRep
             ? Task.FromResult(new ProposeResult(ProposeStatus.TooLarge, 0))
             : ProposeAsync(entry.ToArray(), null, term, cancellation);
 
-    public void AnnounceCommits() => cluster.Announce(this);
-
     public void LearnCommit(long index, long term) => cluster.Learn(this);
 
     public async ValueTask WaitForApplyAsync(long index, CancellationToken cancellation)

@@ -86,13 +86,10 @@ public sealed partial class RaftConsensus
         }
     }
 
-    /// <summary>
-    /// Reads the reply to <see cref="RaftKind.ReadIndex"/>. Leaders of older versions do not report a term; it is 0
-    /// then.
-    /// </summary>
+    /// <summary>Reads the reply to <see cref="RaftKind.ReadIndex"/>.</summary>
     private static (long Index, long Term)? ReadIndex(ReadOnlyMemory<byte> answer)
     {
         var reader = new WireReader(answer);
-        return reader.Byte() == 0 ? null : (reader.Number(), reader.AtEnd ? 0 : reader.Number());
+        return reader.Byte() == 0 ? null : (reader.Number(), reader.Number());
     }
 }

@@ -240,8 +240,6 @@ public sealed partial class RaftConsensus : IConsensus
             : await FindOutcomeAsync(proposal);
     }
 
-    public void AnnounceCommits() => _announcements.Set();
-
     public void LearnCommit(long index, long term) => _log.Learn(index, term);
 
     public ValueTask WaitForApplyAsync(long index, CancellationToken cancellation) => _log.WaitForApplyAsync(index, cancellation);

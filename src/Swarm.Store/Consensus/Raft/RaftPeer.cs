@@ -201,11 +201,11 @@ internal sealed partial class RaftPeer(string nodeId, RaftPeer.Shared shared) : 
         return new Result<PreVoteResult> { Term = reader.Number(), Value = (PreVoteResult)reader.Byte() };
     }
 
-    /// <summary>Reads what follows the term and the result of a pre-vote. Managers of earlier versions send nothing there.</summary>
+    /// <summary>Reads what follows the term and the result of a pre-vote.</summary>
     private static long ReadSyncTicks(ReadOnlyMemory<byte> answer)
     {
         var reader = new WireReader(answer[(sizeof(long) + 1)..]);
-        return reader.AtEnd ? 0 : reader.Number();
+        return reader.Number();
     }
 
     /// <param name="decided">Cancelled when the reply no longer matters because other members have decided.</param>
