@@ -44,10 +44,7 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
     /// <summary>Raised after each attempt to apply the networks.</summary>
     internal event Action? Applied;
 
-    /// <summary>
-    /// Prepares for a new session. Nothing is acknowledged until its manager has sent networks, since managers of older
-    /// versions do not expect acknowledgements.
-    /// </summary>
+    /// <summary>Prepares for a new session. Nothing is acknowledged until its manager has sent networks.</summary>
     internal void BeginSession()
     {
         lock (_lock)

@@ -5,7 +5,7 @@ namespace Swarm.Agent;
 /// <summary>Takes an unhealthy task out of service before its container is stopped, which may need the whole grace period.</summary>
 internal sealed partial class TaskWorker
 {
-    /// <summary>There may be no leader, or an older one that withdraws only tasks that have ended.</summary>
+    /// <summary>There may be no leader that withdraws the task.</summary>
     private static readonly TimeSpan MaxWithdrawal = TimeSpan.FromSeconds(2);
 
     private async Task<TaskExit> WaitForExitAsync(CancellationToken daemonStopping, CancellationToken cancellation)

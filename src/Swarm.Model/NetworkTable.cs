@@ -75,7 +75,7 @@ public sealed record NetworkEndpoint : VersionedRecord
     [Key(5)]
     public bool IsAvoided { get; init; }
 
-    /// <summary>On the ingress network: how the proxy reaches the task of a site. Managers of earlier versions do not set it.</summary>
+    /// <summary>On the ingress network: how the proxy reaches the task of a site.</summary>
     [Key(6)]
     public TaskRoute? Route { get; init; }
 
@@ -119,14 +119,14 @@ public sealed record NetworkService : VersionedRecord
 
     /// <summary>
     /// On the ingress network: the ports that its tasks accept there, which are the targets of <see cref="Ports"/> and the port of its
-    /// site. Empty from managers of earlier versions.
+    /// site. Empty in tables that earlier versions have stored.
     /// </summary>
     [Key(5)]
     public ImmutableArray<PortConfig> OpenPorts { get; init; } = [];
 
     /// <summary>
-    /// On the ingress network: the ports that only <see cref="AllowedClients"/> may reach. They are not among <see cref="Ports"/>, which a
-    /// node of an older version would open to all.
+    /// On the ingress network: the ports that only <see cref="AllowedClients"/> may reach. They are not among <see cref="Ports"/>, which
+    /// are open to all.
     /// </summary>
     [Key(6)]
     public ImmutableArray<PortConfig> LimitedPorts { get; init; } = [];

@@ -50,13 +50,7 @@ public sealed record Site : VersionedRecord
     [IgnoreMember]
     public IEnumerable<SiteAddress> AllAddresses => Addresses.Concat(Redirects);
 
-    /// <summary>
-    /// Returns the site as it is sent to nodes. A node of an older version ignores the guard, so it must not find the tasks of a private
-    /// site. It keeps the addresses, responds to them with status 503, and still helps to get their certificates.
-    /// </summary>
-    internal Site Concealed() => Guard is null ? this : this with { ServiceId = "private", Guard = Guard with { ServiceId = ServiceId } };
-
-    /// <summary>Reverts <see cref="Concealed"/>.</summary>
+    /// <summary>Restores the service of a private site, which leaders of release 1.4 send in its guard.</summary>
     internal Site Revealed() => Guard is { ServiceId: [_, ..] id } ? this with { ServiceId = id } : this;
 
     /// <summary>The route to the tasks of the current revision.</summary>

@@ -25,7 +25,7 @@ public sealed record SiteGuard : VersionedRecord
     [Key(3)]
     public ImmutableArray<SiteUser> Users { get; init; } = [];
 
-    /// <summary>The site's service, while <see cref="Site.Concealed"/> hides it.</summary>
+    /// <summary>The site's service. Only leaders of release 1.4 set it, see <see cref="Site.Revealed"/>.</summary>
     [Key(4)]
     public string ServiceId { get; init; } = "";
 }

@@ -36,8 +36,8 @@ public sealed class RpcFault(RpcStatus status, string message, string? leaderAdd
     public bool IsUnknownCall { get; init; }
 
     /// <summary>
-    /// Whether the cluster has recorded the removal of the calling node. It is no status, because older nodes must still recognize the
-    /// refusal. Older managers never set it.
+    /// Whether the cluster has recorded the removal of the calling node. It is no status, because nodes of release 1.4 read it
+    /// from a trailer of its own.
     /// </summary>
     public bool IsCallerRemoved { get; init; }
 }

@@ -22,19 +22,6 @@ public sealed class WatchGapTests : IAsyncLifetime
     public async ValueTask DisposeAsync() => await _managers.DisposeAsync();
 
     [Fact]
-    public async Task Deleted_node_is_revoked()
-    {
-        await _managers.CommitAsync(new StoreTransaction().Create(ManagersFixture.Worker("w1")));
-        var log = NullLogger<RoleReconciler>.Instance;
-        _managers.Start(_managers.Queue.RunAsync);
-        _managers.Start(new RoleReconciler(_store, _managers.Consensus, _managers.Queue, _managers.Time, log).RunAsync);
-
-        _store.CommitInGap(new StoreTransaction().Delete(_managers.Node("w1")));
-
-        await _managers.UntilAsync(() => RemovedNodes.Contains(_store.View, "w1"), "w1 is recorded as removed");
-    }
-
-    [Fact]
     public async Task Address_book_learns_of_moved_removed_and_new_managers()
     {
         _managers.Start(new ManagerAddressSync(_store, _managers.Book).RunAsync);

@@ -129,24 +129,12 @@ public sealed class PeerAddressBookTests : IAsyncLifetime
     {
         var folder = _cluster.Folder("n");
         var book = new PeerAddressBook(folder);
-        Assert.True(book.TryFollow(0, Only("m2", "old:1"), "old:1"));
-        Assert.True(book.TryFollow(7, Only("m1", "new:1"), "new:1"));
+        Assert.True(book.TryFollow(0, Only("m2", "old:1")));
+        Assert.True(book.TryFollow(7, Only("m1", "new:1")));
         book = new PeerAddressBook(folder);
-        Assert.False(book.TryFollow(0, Only("m2", "old:1"), "old:1"));
+        Assert.False(book.TryFollow(0, Only("m2", "old:1")));
         Assert.Equal((7, "m1"), (book.Recoveries, Assert.Single(book.Addresses).Key));
-        Assert.True(book.TryFollow(7, Only("m4", "next:1"), "next:1"));
-    }
-
-    /// <summary>Managers of older versions do not report how often their cluster was recovered.</summary>
-    [Fact]
-    public void During_an_upgrade_a_known_manager_without_a_recovery_count_is_followed()
-    {
-        var book = _cluster.Book();
-        Assert.True(book.TryFollow(null, Only("m1", "a:1"), "a:1"));
-        Assert.True(book.TryFollow(7, Only("m1", "a:1"), "a:1"));
-        Assert.True(book.TryFollow(null, Only("m1", "a:1"), "a:1"));
-        Assert.False(book.TryFollow(null, Only("m2", "old:1"), "old:1"));
-        Assert.Equal(7, book.Recoveries);
+        Assert.True(book.TryFollow(7, Only("m4", "next:1")));
     }
 
     private static System.Collections.Immutable.ImmutableArray<ManagerAddress> Only(string nodeId, string address) =>

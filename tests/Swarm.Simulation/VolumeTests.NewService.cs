@@ -63,7 +63,6 @@ public sealed partial class VolumeTests
     [Theory]
     [InlineData("drained")]
     [InlineData("down")]
-    [InlineData("older")]
     public void A_new_service_stops_waiting_for_a_node_that_is(string state)
     {
         var silent = _world.Machines[2];
@@ -71,17 +70,13 @@ public sealed partial class VolumeTests
         Apply(Db);
         Until(() => Active("db") is [{ Status.Error.Length: > 0 }]);
 
-        switch (state)
+        if (state == "drained")
         {
-            case "drained":
-                SetAvailability(silent, NodeAvailability.Drain);
-                break;
-            case "down":
-                _world.Call(silent.Link.Cut);
-                break;
-            default:
-                silent.Volumes.Fault = new RpcFault(RpcStatus.Unavailable, "lacks this call") { IsUnknownCall = true };
-                break;
+            SetAvailability(silent, NodeAvailability.Drain);
+        }
+        else
+        {
+            _world.Call(silent.Link.Cut);
         }
 
         Until(() => Active("db") is [{ Status.State: TaskState.Running }]);

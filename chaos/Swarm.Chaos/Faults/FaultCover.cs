@@ -109,7 +109,7 @@ internal sealed class FaultCover(FaultContext context, ChangeContainer change, I
             await _stack.LookAsync(cancellation); // for the address of the new peer
         }
 
-        // A task that was starting when the fault began does not wait, and neither does one on a node of an older version.
+        // A task that was starting when the fault began does not wait.
         var peers = Peers;
         var due = _stack
             .Tasks.Where(Covers)

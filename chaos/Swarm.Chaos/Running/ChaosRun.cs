@@ -173,7 +173,7 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
             Binary = options.Binary,
             DiskBytes = StackDisks.Size(scenario),
             Clocks = Needs(fault => fault.NeedsClocks),
-            // A lab without pulls needs no image process, which an older binary cannot start.
+            // A lab without pulls needs no image process.
             Offline = options.Offline || !(images?.HasWork == true || options.Internet || options.Keep),
             Internet = options.Internet,
             SharesLayers = images?.HasWork == true,

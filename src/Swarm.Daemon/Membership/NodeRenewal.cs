@@ -52,7 +52,7 @@ internal static class NodeRenewal
             if (managers.HasMissed(issued.Recoveries))
             {
                 // Otherwise the first session would displace the log that this certificate lets a promoted node begin.
-                managers.TryFollow(issued.Recoveries, issued.Managers, address: "");
+                managers.TryFollow(issued.Recoveries ?? 0, issued.Managers);
             }
 
             return issued;

@@ -119,11 +119,8 @@ internal sealed class RecoveryInquiry(NodeCredentials credentials, PeerAddressBo
         }
         catch (RpcFault fault) when (fault.IsUnknownCall)
         {
-            return new Reply(
-                peer.NodeId,
-                await AskOlderAsync(channels, peer, cancellation),
-                "does not lead, and is too old to describe its log"
-            );
+            // It may lead a cluster of its own release.
+            return new Reply(peer.NodeId, null, $"responds, but could not be asked: {fault.Message}", IsAlive: true);
         }
         catch (RpcFault fault) when (fault.GetBaseException() is CertificateTimeException refusal)
         {
@@ -138,21 +135,6 @@ internal sealed class RecoveryInquiry(NodeCredentials credentials, PeerAddressBo
                 null,
                 isLocked ? "is locked, and would return after swarm unlock" : $"gives no answer: {fault.Message}"
             );
-        }
-    }
-
-    /// <summary>In every version, only the leader looks up a network, and every manager tells a removed caller so.</summary>
-    private static async Task<InquiryResponse> AskOlderAsync(RpcChannels channels, ManagerAddress peer, CancellationToken cancellation)
-    {
-        try
-        {
-            var lookup = new FindNetworkRequest { Network = peer.NodeId };
-            await channels.CallNodeAsync(peer.Address, peer.NodeId, RpcMethods.FindNetwork, lookup, RpcLimits.CallTimeout, cancellation);
-            return new InquiryResponse { LeaderId = peer.NodeId };
-        }
-        catch (RpcFault fault)
-        {
-            return new InquiryResponse { IsCallerRemoved = fault.Status == RpcStatus.PermissionDenied };
         }
     }
 

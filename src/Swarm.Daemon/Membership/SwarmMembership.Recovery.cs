@@ -158,7 +158,7 @@ internal sealed partial class SwarmMembership
                 linked.Token
             );
             var survivor = new Rpc.Dispatch.ManagerAddress { NodeId = record.NodeId, Address = intent.AdvertiseAddress };
-            member.Managers.TryFollow(store.View.Cluster!.Recoveries, [survivor], survivor.Address);
+            member.Managers.TryFollow(store.View.Cluster!.Recoveries, [survivor]);
             RecoveryIntent.Delete(directory);
             _member = member;
             await beforeWork();

@@ -46,7 +46,6 @@ internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, N
             request.Tail
         );
         var output = new ArrayBufferWriter<byte>(LogBatch.TargetSize);
-        DateTimeOffset? last = null;
         var (isCaughtUp, hasAttributes) = (false, false);
         string? unsentAttributes = null;
         await using var lines = engine.Logs.Open(container).ReadAsync(wanted, cancellation).GetAsyncEnumerator(cancellation);
@@ -71,7 +70,6 @@ internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, N
 
             var line = lines.Current;
             LogLines.Write(output, line.IsStderr, line.Time, line.TimeText.Span, line.Text.Span);
-            last = line.Time;
             if (!hasAttributes && !line.Attributes.IsEmpty)
             {
                 (hasAttributes, unsentAttributes) = (true, line.Details());
@@ -89,7 +87,6 @@ internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, N
             {
                 Lines = output.WrittenSpan.ToArray(),
                 IsCaughtUp = isCaughtUp,
-                LastTime = last,
                 Attributes = unsentAttributes,
             };
             unsentAttributes = null;

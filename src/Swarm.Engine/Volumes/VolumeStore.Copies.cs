@@ -213,7 +213,7 @@ public sealed partial class VolumeStore
         }
     }
 
-    /// <param name="known">The latest generation that the caller knows. Managers of earlier versions do not always name one.</param>
+    /// <param name="known">The latest generation that the caller knows, if it names one.</param>
     /// <exception cref="EngineException">412: a switch has given the copy a later generation.</exception>
     private static void RefuseLateCall(long? known, VolumeRecord? record)
     {

@@ -203,15 +203,12 @@ internal sealed class DispatcherTerm
         }
 
         _liveness.NoteReturn(_store.View, caller.NodeId);
-        var session = _sessions.Open(id, caller.NodeId, request.HasNetworks, request.Instance);
+        var session = _sessions.Open(id, caller.NodeId, request.Instance);
         using var alive = CancellationTokenSource.CreateLinkedTokenSource(cancellation, session.Ended, _leading);
         try
         {
             await RegisterAsync(caller, request, alive.Token);
-            if (request.HasNetworks)
-            {
-                await _attachments.ReplaceAsync(caller.NodeId, request.Attachments, alive.Token);
-            }
+            await _attachments.ReplaceAsync(caller.NodeId, request.Attachments, alive.Token);
 
             // Only a registered session makes its node ready again.
             session.Registered = !request.IsShuttingDown;

@@ -68,12 +68,11 @@ internal sealed class DrainTracker(SessionTable sessions, TimeProvider time)
 
     /// <summary>
     /// Returns whether the node can no longer send new connections to the task. A node that is not Down may still do
-    /// so, even if it has not registered with this leader yet. Nodes of older versions have no networks.
+    /// so, even if it has not registered with this leader yet.
     /// </summary>
     private bool HasAcknowledged(string nodeId, long index, StoreView view) =>
         view.Nodes.Find(nodeId) is null or { Status.State: NodeState.Down or NodeState.Unknown }
-        || sessions.Find(nodeId) is { } session
-            && (session is { HasNetworks: false, StreamBroken: false } || session.Acknowledged >= index);
+        || sessions.Find(nodeId)?.Acknowledged >= index;
 
     /// <param name="Since">Timestamp of the first request to stop the task.</param>
     /// <param name="Grace">How long the task waits while a proxy reports requests to it, also beyond the timeout.</param>

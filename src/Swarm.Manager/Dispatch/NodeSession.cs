@@ -7,8 +7,7 @@ namespace Swarm.Manager.Dispatch;
 /// An agent's session with this leader. The agent's calls write to it while the liveness loop reads; each field is
 /// thread-safe on its own.
 /// </summary>
-/// <param name="hasNetworks">Whether the agent creates networks and acknowledges their tables.</param>
-internal sealed class NodeSession(string id, string nodeId, bool hasNetworks, long now)
+internal sealed class NodeSession(string id, string nodeId, long now)
 {
     private readonly CancellationTokenSource _ended = new();
     private long _lastSeen = now;
@@ -58,8 +57,6 @@ internal sealed class NodeSession(string id, string nodeId, bool hasNetworks, lo
         get => _streamBroken;
         set => _streamBroken = value;
     }
-
-    internal bool HasNetworks { get; } = hasNetworks;
 
     /// <summary>The store index up to which the node has applied its network tables.</summary>
     internal long Acknowledged

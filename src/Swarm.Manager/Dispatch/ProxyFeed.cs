@@ -43,7 +43,7 @@ internal sealed class ProxyFeed
 
     private ProxyConfiguration ConfigurationOf(StoreView view) => WithGuards(WithoutUnusedKeys(SiteCatalog.ConfigurationOf(view)), view);
 
-    /// <summary>Adds the hashes of the passwords, and conceals the private sites from older nodes.</summary>
+    /// <summary>Adds the hashes of the passwords.</summary>
     private ProxyConfiguration WithGuards(ProxyConfiguration all, StoreView view)
     {
         _users = all
@@ -51,7 +51,7 @@ internal sealed class ProxyFeed
             .OfType<Secret>()
             .DistinctBy(secret => secret.Id)
             .ToDictionary(secret => secret.Id, secret => _users.TryGetValue(secret.Id, out var known) ? known : UsersFile.Hash(secret));
-        return all.Sites.IsEmpty ? all : all with { Sites = [.. all.Sites.Select(site => WithUsers(site).Concealed())] };
+        return all.Sites.IsEmpty ? all : all with { Sites = [.. all.Sites.Select(WithUsers)] };
 
         Secret? SecretOf(Site site) => site.Guard is { UsersSecret: [_, ..] name } ? view.Secrets.FindByName(name) : null;
 

@@ -22,9 +22,9 @@ internal sealed class SessionTable(TimeProvider time)
     internal NodeSession? Find(string nodeId) => _sessions.GetValueOrDefault(nodeId);
 
     /// <summary>Opens a session for the node and ends the previous one.</summary>
-    internal NodeSession Open(string sessionId, string nodeId, bool hasNetworks, string instance = "")
+    internal NodeSession Open(string sessionId, string nodeId, string instance = "")
     {
-        var session = new NodeSession(sessionId, nodeId, hasNetworks, time.GetTimestamp()) { Instance = instance };
+        var session = new NodeSession(sessionId, nodeId, time.GetTimestamp()) { Instance = instance };
         NodeSession? former = null;
         _sessions.AddOrUpdate(nodeId, session, (_, current) =>
         {

@@ -34,15 +34,14 @@ public sealed class RoleReconciler(
     public async Task RunAsync(CancellationToken cancellation)
     {
         using var feed = new StoreFeed(store);
-        var removed = new HashSet<string>(StringComparer.Ordinal);
         while (true)
         {
-            var settled = await TryPassAsync(removed, cancellation);
+            var settled = await TryPassAsync(cancellation);
             using var retry = new CancellationTokenSource(settled ? Timeout.InfiniteTimeSpan : Retry, time);
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, retry.Token);
             try
             {
-                await UntilNodesChangeAsync(feed, removed, linked.Token);
+                await UntilNodesChangeAsync(feed, linked.Token);
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
@@ -51,41 +50,24 @@ public sealed class RoleReconciler(
         }
     }
 
-    private static Task UntilNodesChangeAsync(StoreFeed feed, HashSet<string> removed, CancellationToken cancellation)
+    private static Task UntilNodesChangeAsync(StoreFeed feed, CancellationToken cancellation)
     {
         var changed = false;
-        return feed.FollowUntilAsync(() => changed, commit => Observe(commit.Changes), Resume, cancellation);
 
-        // The last pass may have acted on a role that changed and changed back within the gap.
-        void Resume(StoreGap gap)
-        {
-            changed = true;
-            Observe(gap.ChangesOf(view => view.Nodes));
-        }
+        // The last pass may have acted on a role that changed and changed back within a gap.
+        return feed.FollowUntilAsync(() => changed, commit => changed |= commit.Changes.Any(IsRelevant), _ => changed = true, cancellation);
 
-        void Observe(IEnumerable<StoreChange> changes)
-        {
-            foreach (var change in changes)
-            {
-                if (change.Table == TableKind.Node)
-                {
-                    changed |= change.Kind != ChangeKind.Update || RolesOf(change.Old) != RolesOf(change.New);
-                    if (change.Kind == ChangeKind.Delete)
-                    {
-                        removed.Add(change.Object.Id);
-                    }
-                }
-            }
-        }
+        static bool IsRelevant(StoreChange change) =>
+            change.Table == TableKind.Node && (change.Kind != ChangeKind.Update || RolesOf(change.Old) != RolesOf(change.New));
     }
 
     private static (NodeRole?, NodeRole?) RolesOf(IStoreObject? record) => ((record as Node)?.Spec.Role, (record as Node)?.Role);
 
-    private async Task<bool> TryPassAsync(HashSet<string> removed, CancellationToken cancellation)
+    private async Task<bool> TryPassAsync(CancellationToken cancellation)
     {
         try
         {
-            return await changes.EnqueueAsync(stopping => PassAsync(removed, stopping), cancellation);
+            return await changes.EnqueueAsync(PassAsync, cancellation);
         }
         catch (Exception reason)
             when (reason is RpcFault or NotLeadingException
@@ -98,7 +80,7 @@ public sealed class RoleReconciler(
     }
 
     /// <summary>Runs one pass. Returns whether nothing is left to do.</summary>
-    private async Task<bool> PassAsync(HashSet<string> removed, CancellationToken cancellation)
+    private async Task<bool> PassAsync(CancellationToken cancellation)
     {
         var view = store.View;
         if (store.Leadership is not { IsLeader: true, LeaderId: { } self } || view.Cluster is null)
@@ -127,7 +109,7 @@ public sealed class RoleReconciler(
             settled &= await RemoveAsync(member.NodeId, self, cancellation);
         }
 
-        return settled & await RevokeAsync(removed, cancellation);
+        return settled;
     }
 
     private async Task<bool> PromoteAsync(Node node, CancellationToken cancellation)
@@ -207,21 +189,5 @@ public sealed class RoleReconciler(
         }
 
         return await consensus.RemoveMemberAsync(nodeId, linked.Token);
-    }
-
-    /// <summary>
-    /// Revokes the certificates of nodes that were removed by a manager of an older version, which only deletes the
-    /// node's record.
-    /// </summary>
-    private async Task<bool> RevokeAsync(HashSet<string> removed, CancellationToken cancellation)
-    {
-        removed.RemoveWhere(id => store.View.Nodes.Find(id) is not null || RemovedNodes.Contains(store.View, id));
-        if (removed.Count == 0 || store.View.Cluster is not { } cluster)
-        {
-            return true;
-        }
-
-        var revoked = removed.Aggregate(cluster, (record, id) => RemovedNodes.Add(record, id, store.View.Now));
-        return (await store.CommitAsync(new StoreTransaction().Update(revoked), cancellation)).IsCommitted;
     }
 }

@@ -17,7 +17,7 @@ internal sealed class Backend(string taskId, string nodeId, IPAddress address)
     /// <summary>The task's address on the ingress network.</summary>
     internal IPAddress Address { get; } = address;
 
-    /// <summary>Is <c>null</c> under an older leader, and the site's own then applies.</summary>
+    /// <summary>If it is <c>null</c>, the site's own applies.</summary>
     internal TaskRoute? Route { get; set; }
 
     /// <summary>Number of requests in flight, without upgrades.</summary>

@@ -129,7 +129,7 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
             }
 
             await BeforeFollowing(messages.Current, cancellation);
-            if (!managers.TryFollow(messages.Current.Recoveries, messages.Current.Managers, address))
+            if (!managers.TryFollow(messages.Current.Recoveries ?? 0, messages.Current.Managers))
             {
                 throw new RpcFault(RpcStatus.Unavailable, $"{address} leads the swarm in its state before a recovery");
             }

@@ -168,26 +168,23 @@ public sealed class PeerAddressBook
     /// Returns false, without changes, if it leads the cluster in its state before a recovery that this node has
     /// followed.
     /// </summary>
-    /// <param name="recoveries">
-    /// The leader's <see cref="Cluster.Recoveries"/>, or <c>null</c> from a version that does not send it. Such a
-    /// leader is accepted if this node has followed no recovery, or if the address belongs to a known manager.
-    /// </param>
+    /// <param name="recoveries">The leader's <see cref="Cluster.Recoveries"/>.</param>
     /// <exception cref="IOException">The change could not be stored and only lasts until the next restart.</exception>
-    public bool TryFollow(long? recoveries, ImmutableArray<ManagerAddress> managers, string address)
+    public bool TryFollow(long recoveries, ImmutableArray<ManagerAddress> managers)
     {
         lock (_writing)
         {
-            if (recoveries is { } stored ? stored < Recoveries : Recoveries > 0 && !_addresses.ContainsValue(address))
+            if (recoveries < Recoveries)
             {
                 return false;
             }
 
-            // A recovery can undo removals, and a leader of an earlier version would not say so.
+            // A recovery can undo removals.
             var removed = recoveries > Recoveries ? [] : RemovedNodes;
             Replace(managers, history =>
                 history with
                 {
-                    Recoveries = recoveries ?? Recoveries,
+                    Recoveries = recoveries,
                     RemovedNodes = removed,
                     WasRemoved = false,
                     IsNew = false,

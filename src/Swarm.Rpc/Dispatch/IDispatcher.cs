@@ -60,9 +60,7 @@ public sealed record SessionRequest
     [Key(1)]
     public string Address { get; init; } = "";
 
-    /// <summary>
-    /// Whether the agent creates networks, acknowledges them, and reports all its attachments in <see cref="Attachments"/>.
-    /// </summary>
+    /// <summary>Always true. Without it, managers of release 1.4 ignore <see cref="Attachments"/> and await no acknowledgement.</summary>
     [Key(2)]
     public bool HasNetworks { get; init; }
 
@@ -83,7 +81,7 @@ public sealed record SessionRequest
     [Key(6)]
     public ImmutableArray<Condition> Conditions { get; init; } = [];
 
-    /// <summary>Differs for each start of a daemon, and tells a clone from a node that has moved. Empty from earlier versions.</summary>
+    /// <summary>Differs for each start of a daemon, and tells a clone from a node that has moved.</summary>
     [Key(7)]
     public string Instance { get; init; } = "";
 
@@ -91,7 +89,7 @@ public sealed record SessionRequest
     [Key(8)]
     public bool IsClone { get; init; }
 
-    /// <summary>The ids of the containers of tasks that run; <c>null</c> from earlier versions.</summary>
+    /// <summary>The ids of the containers of tasks that run, or <c>null</c> if they are unknown.</summary>
     [Key(9)]
     public ImmutableArray<string>? RunningContainers { get; init; }
 
@@ -134,7 +132,7 @@ public sealed record SessionMessage
 
     /// <summary>
     /// <see cref="Cluster.Recoveries"/>, so that nodes do not return to managers left behind by a recovery. <c>null</c>
-    /// from versions that do not send it.
+    /// counts as none.
     /// </summary>
     [Key(6)]
     public long? Recoveries { get; init; }

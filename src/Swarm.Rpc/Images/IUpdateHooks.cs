@@ -19,7 +19,7 @@ public sealed record UpdateHookRequest
     [Key(1)]
     public string Token { get; init; } = "";
 
-    /// <summary>The caller's IP address. Empty from nodes of earlier versions.</summary>
+    /// <summary>The caller's IP address.</summary>
     [Key(2)]
     public string Address { get; init; } = "";
 

@@ -106,7 +106,7 @@ public sealed record MeetResponse
 [MessagePackObject]
 public sealed record LeaveManagerRequest
 {
-    /// <summary>Whether the caller also becomes a worker. Older leaders ignore it.</summary>
+    /// <summary>Whether the caller also becomes a worker.</summary>
     [Key(0)]
     public bool Demote { get; init; }
 }

@@ -99,7 +99,7 @@ public sealed record CopyList
     [Key(1)]
     public ImmutableArray<string> Missing { get; init; } = [];
 
-    /// <summary>The copies that an operator has removed lately. <c>null</c> from an earlier version.</summary>
+    /// <summary>The copies that an operator has removed lately.</summary>
     [Key(2)]
     public ImmutableArray<string>? Removed { get; init; }
 }

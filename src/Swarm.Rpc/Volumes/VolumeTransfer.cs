@@ -34,7 +34,7 @@ public sealed record VolumeOffer
     [Key(6)]
     public TimeSpan FreezeLimit { get; init; }
 
-    /// <summary>Tells apart the moves and the passes that share the copy of a standby. Empty for a pass, and from older managers.</summary>
+    /// <summary>Tells apart the moves and the passes that share the copy of a standby. Empty for a pass.</summary>
     [Key(7)]
     public string MoveId { get; init; } = "";
 }
@@ -60,7 +60,7 @@ public sealed record OfferedVolume
     [Key(3)]
     public string IdMap { get; init; } = "";
 
-    /// <summary>False from an earlier version, which cannot supply a standby.</summary>
+    /// <summary>Always true. Managers of release 1.4 take no standby from a node without it.</summary>
     [Key(4)]
     public bool CanFreeze { get; init; }
 }
@@ -151,7 +151,7 @@ public sealed record PassProgress
     [Key(4)]
     public string Warning { get; init; } = "";
 
-    /// <summary>Confirms <see cref="StandbyPass.Compares"/>, which earlier versions ignore.</summary>
+    /// <summary>Confirms <see cref="StandbyPass.Compares"/>.</summary>
     [Key(5)]
     public bool HasCompared { get; init; }
 }
@@ -219,7 +219,7 @@ public sealed record VolumeExport
     [Key(4)]
     public bool IsSparse { get; init; }
 
-    /// <summary>Whether the stream begins with a report on the freeze. An older node sends none.</summary>
+    /// <summary>Whether the stream begins with a report on the freeze.</summary>
     [Key(5)]
     public bool ReportsFreeze { get; init; }
 }

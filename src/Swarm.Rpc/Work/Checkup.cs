@@ -68,7 +68,7 @@ public sealed record CheckupResponse
     [Key(3)]
     public ImmutableArray<Finding> Findings { get; init; } = [];
 
-    /// <summary>The ids of the peers that accept no connection. <c>null</c> from earlier versions.</summary>
+    /// <summary>The ids of the peers that accept no connection.</summary>
     [Key(4)]
     public ImmutableArray<string>? Unconnected { get; init; }
 
@@ -84,7 +84,7 @@ public sealed record CheckupResponse
     [Key(7)]
     public ImmutableArray<string>? Lossy { get; init; }
 
-    /// <summary>The ids of the tasks whose containers run or are paused. <c>null</c> from earlier versions.</summary>
+    /// <summary>The ids of the tasks whose containers run or are paused.</summary>
     [Key(8)]
     public ImmutableArray<string>? LiveTasks { get; init; }
 

@@ -42,7 +42,7 @@ public sealed record LogBatch
     [Key(1)]
     public bool IsCaughtUp { get; init; }
 
-    /// <summary>Time of the last line, or <c>null</c> if the batch contains none. Only older managers read it.</summary>
+    /// <summary>Reserves its key. No node sets or reads it.</summary>
     [Key(2)]
     public DateTimeOffset? LastTime { get; init; }
 

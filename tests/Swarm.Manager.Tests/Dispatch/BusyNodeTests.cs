@@ -38,7 +38,7 @@ public sealed class BusyNodeTests : IAsyncLifetime
                     Status = new NodeStatus { State = NodeState.Ready },
                 }
             );
-            _sessions.Open(id, id, hasNetworks: true).Period = Period;
+            _sessions.Open(id, id).Period = Period;
         }
 
         await _store.CommitAsync(transaction, CancellationToken.None);
@@ -84,7 +84,7 @@ public sealed class BusyNodeTests : IAsyncLifetime
         foreach (var id in Nodes.Skip(1))
         {
             _loop.NoteReturn(_store.View, id);
-            _sessions.Open(id, id, hasNetworks: true).Period = Period;
+            _sessions.Open(id, id).Period = Period;
         }
 
         Assert.Equal(5 - 2.75, await SecondsUntilDownAsync());

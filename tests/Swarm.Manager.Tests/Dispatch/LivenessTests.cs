@@ -28,7 +28,7 @@ public sealed class LivenessTests
         };
         await store.CommitAsync(new StoreTransaction().Create(cluster).Create(node), CancellationToken.None);
         var sessions = new SessionTable(time);
-        sessions.Open("session", node.Id, hasNetworks: true).Period = TimeSpan.FromSeconds(receivedSeconds);
+        sessions.Open("session", node.Id).Period = TimeSpan.FromSeconds(receivedSeconds);
         var loop = new LivenessLoop(sessions, time);
         loop.Reset(store.View, TimeSpan.Zero);
 

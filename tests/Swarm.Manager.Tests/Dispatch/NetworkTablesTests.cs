@@ -160,7 +160,7 @@ public sealed class NetworkTablesTests
         Assert.Equal(
             ("", "10.0.0.3", "10.0.0.3"),
             (first.Peers["n3"].Address, first.Peers["n3"].SealedAddress, first.Peers["n3"].Underlay)
-        ); // nodes of older versions send nothing
+        );
         var merged = Wire(_tables.Between(null, first)).ApplyTo(null);
         Assert.Equal(1, merged.Keys!.Current);
 
@@ -316,12 +316,10 @@ public sealed class NetworkTablesTests
     }
 
     [Fact]
-    public void Stop_does_not_wait_for_nodes_that_are_down_or_of_an_older_version()
+    public void Stop_does_not_wait_for_nodes_that_are_down()
     {
         var (own, session) = Session("n1");
         _ = own.Next(_tables.Take());
-        Write(transaction => transaction.Create(Task("t3", "n3", "10.1.0.5/24")));
-        _sessions.Open("s-n3", "n3", hasNetworks: false);
         Change("n2", node => node with { Status = node.Status with { State = NodeState.Down } });
         Stop("t1");
         session.Acknowledged = own.Next(_tables.Take())!.NetworksIndex;
@@ -376,7 +374,7 @@ public sealed class NetworkTablesTests
     }
 
     private (AssignmentSet, NodeSession) Session(string nodeId) =>
-        (new AssignmentSet(nodeId, _tables, _drains), _sessions.Open("s-" + nodeId, nodeId, hasNetworks: true));
+        (new AssignmentSet(nodeId, _tables, _drains), _sessions.Open("s-" + nodeId, nodeId));
 
     private static NetworkChange Wire(NetworkChange change) => Codec.Deserialize<NetworkChange>(Codec.Serialize(change));
 

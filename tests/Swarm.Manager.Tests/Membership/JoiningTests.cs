@@ -114,8 +114,8 @@ public sealed class JoiningTests : IAsyncLifetime
         using var key = new NodeKey();
         var renew = new RenewCertificateRequest { Request = key.CreateRequest() };
         await ca.RenewCertificateAsync(renew, _stop.Token);
-        await CommitAsync(new StoreTransaction().Delete(_store.View.Nodes.Find(id)!));
-        await WaitUntilAsync(view => RemovedNodes.Contains(view, id));
+        var cluster = RemovedNodes.Add(_store.View.Cluster!, id, _store.View.Now);
+        await CommitAsync(new StoreTransaction().Delete(_store.View.Nodes.Find(id)!).Update(cluster));
         var fault = await Assert.ThrowsAsync<Rpc.RpcFault>(() => ca.RenewCertificateAsync(renew, _stop.Token));
         Assert.Contains("was removed from this cluster", fault.Message, StringComparison.Ordinal);
     }

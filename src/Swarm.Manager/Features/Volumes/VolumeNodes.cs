@@ -52,7 +52,7 @@ internal sealed class VolumeNodes(IObjectStore store, VolumeDialer? dial)
     /// <param name="copy">The copy as the node has listed it.</param>
     internal Task ChangeAsync(string nodeId, VolumeCopy copy, CopyAction action, CancellationToken cancellation)
     {
-        // Nodes of earlier versions list no identity.
+        // A copy without a record has no identity.
         var seen = copy.DataId.Length > 0 ? new VolumeData { Id = copy.DataId, Generation = copy.Generation } : null;
         return Of(nodeId)
             .ChangeAsync(
@@ -83,7 +83,7 @@ internal sealed class VolumeNodes(IObjectStore store, VolumeDialer? dial)
         }
         catch (RpcFault fault)
         {
-            var mayAnswer = dial is not null && !fault.IsUnknownCall;
+            var mayAnswer = dial is not null;
             if (mayAnswer && AskSession is not null && await AskSession(nodeId, cancellation) is { } list)
             {
                 return NodeCopies.Of(nodeId, list);

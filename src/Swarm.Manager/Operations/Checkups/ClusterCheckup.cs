@@ -73,7 +73,7 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
             .OrderBy(service => service.UniqueName, StringComparer.Ordinal)
             .SelectMany(service => ServiceTrouble.AllOf(now, service, now.Now).Concat(sightings.Of(service)))
             .Concat(DeploymentTrouble.Of(now).Select(DeploymentTrouble.FindingOf));
-        var isAlone = answered.Count == 1 && answers.Length > 2 && !answers.Any(answer => answer.IsTooOld || answer.IsLocked);
+        var isAlone = answered.Count == 1 && answers.Length > 2 && !answers.Any(answer => answer.IsLocked);
         var paths = new NodePaths(answered.ConvertAll(answer => (answer.Node, answer.Response!)), peers, ProbedPortOf(view));
         var ofPaths = paths.Judge();
 
@@ -256,14 +256,6 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
             return [Finding.Failure("daemon", "runs, but is locked", $"run swarm unlock on {node.Description.Hostname}")];
         }
 
-        if (answer.IsTooOld)
-        {
-            return
-            [
-                Finding.Warning("version", $"{node.Description.EngineVersion} is too old to be checked", "swarm machine init --upgrade"),
-            ];
-        }
-
         return isAlone ? [] : [.. MissingLabels(node), paths.Silence(node, answer.Fault!, HasLeader)];
     }
 
@@ -277,7 +269,5 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
         public TimeSpan Offset { get; init; }
         public TimeSpan Uncertainty { get; init; }
         public bool IsLocked { get; init; }
-
-        public bool IsTooOld => Fault is RpcFault { IsUnknownCall: true };
     }
 }

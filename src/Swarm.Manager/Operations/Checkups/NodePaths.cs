@@ -118,7 +118,7 @@ internal sealed class NodePaths(IReadOnlyList<(Node Node, CheckupResponse Respon
     private bool AnswersProbes(Node node) =>
         !node.Networks.IsEmpty && answers.Any(answer => answer.Response.Silent?.Contains(node.Id) == false);
 
-    /// <summary>Returns the broken paths in both directions. A node that is too old for a test does not fail it.</summary>
+    /// <summary>Returns the broken paths in both directions. A node that cannot make a test does not fail it.</summary>
     private HashSet<(string From, string To)> Broken(Func<CheckupResponse, ImmutableArray<string>?> failures)
     {
         var able = answers.Where(answer => failures(answer.Response) is not null).Select(answer => answer.Node.Id).ToHashSet();

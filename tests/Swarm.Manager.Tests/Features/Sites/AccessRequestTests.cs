@@ -155,15 +155,16 @@ public sealed partial class AccessRequestTests
         );
 
     [Fact]
-    public async Task Nodes_get_no_password_and_an_older_one_finds_neither_the_tasks_nor_the_ports()
+    public async Task Nodes_get_no_password_and_the_limited_ports_apart_from_the_others()
     {
         await CreateAsync(Staff("ann:hunter2"u8.ToArray()));
         await _services.CreateAsync(WithPort(Spec($"{Private};swarm.ingress.allow=10.0.0.0/8"), PublishMode.Ingress), default);
         var sent = new ProxyFeed(_store.View).Current;
         Assert.Equal(-1, Codec.Serialize(sent).AsSpan().IndexOf("hunter2"u8));
         var site = Assert.Single(sent.Sites);
-        Assert.NotEqual(Shop.Id, site.ServiceId);
-        Assert.Equal((Shop.Id, "ann"), (site.Revealed().ServiceId, Assert.Single(site.Guard!.Users).Name));
+        Assert.Equal((Shop.Id, "ann"), (site.ServiceId, Assert.Single(site.Guard!.Users).Name));
+        var concealed = site with { ServiceId = "private", Guard = site.Guard! with { ServiceId = Shop.Id } };
+        Assert.Equal(Shop.Id, concealed.Revealed().ServiceId);
 
         var table = new NetworkTableParts(new() { Id = "ingress", Ingress = true }, dataPathPort: 4789);
         table.UpdateService(Shop.Id, Shop with { Endpoint = new() { Ports = [new() { PublishedPort = 5432, TargetPort = 5432 }] } });

@@ -43,17 +43,11 @@ public sealed class ClusterCheckupTests
     [Fact]
     public async Task Node_with_another_version_than_most_is_named()
     {
-        _nodes.Checkup = (node, _) =>
-            node == "old"
-                ? throw new RpcFault(RpcStatus.Unavailable, "old lacks this call") { IsUnknownCall = true }
-                : Answer() with
-                {
-                    Version = node == "a" ? "1.1.0" : "1.0.0",
-                };
+        _nodes.Checkup = (node, _) => Answer() with { Version = node == "a" ? "1.1.0" : "1.0.0" };
 
-        var versions = await FindAsync("version", "a", "b", "c", "old");
+        var versions = await FindAsync("version", "a", "b", "c");
 
-        Assert.Equal(["a", "old"], versions.Where(one => one.Value.Level == FindingLevel.Warning).Select(one => one.Key));
+        Assert.Equal(["a"], versions.Where(one => one.Value.Level == FindingLevel.Warning).Select(one => one.Key));
         Assert.Equal("1.1.0, while other nodes have 1.0.0", versions["a"].Text);
     }
 
@@ -88,17 +82,17 @@ public sealed class ClusterCheckupTests
     }
 
     [Fact]
-    public async Task Broken_data_path_is_blamed_on_one_node_and_never_on_an_earlier_version()
+    public async Task Broken_data_path_is_blamed_on_one_node_and_never_on_one_that_cannot_probe()
     {
         _nodes.Checkup = (node, _) =>
             node switch
             {
-                "old" => Answer(),
-                "c" => Answer() with { Silent = ["a", "b", "old"] },
-                _ => Answer() with { Silent = ["c", "old"] },
+                "mute" => Answer(),
+                "c" => Answer() with { Silent = ["a", "b", "mute"] },
+                _ => Answer() with { Silent = ["c", "mute"] },
             };
 
-        var (name, finding) = Assert.Single(await FindAsync("data path", "a", "b", "c", "old"));
+        var (name, finding) = Assert.Single(await FindAsync("data path", "a", "b", "c", "mute"));
 
         Assert.Equal("c", name);
         Assert.EndsWith("between this node and a, b", finding.Text, StringComparison.Ordinal);

@@ -94,7 +94,6 @@ internal sealed class ScriptedNodeWork : INodeWorkClient
         {
             Lines = output.WrittenSpan.ToArray(),
             IsCaughtUp = isCaughtUp,
-            LastTime = lines.Length == 0 ? null : At(lines[^1].Second),
         };
     }
 

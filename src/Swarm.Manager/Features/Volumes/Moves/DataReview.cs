@@ -112,7 +112,6 @@ internal sealed class DataReview(VolumeMap map, NodeCopies[] survey)
             return volume with { Doubt = VolumeDoubt.None, Data = data with { Generation = Math.Max(data.Generation, live.Generation) } };
         }
 
-        // Nodes of earlier versions do not remember removals.
         if (data is not null && home.Removed?.Contains(data.CopyId) == false)
         {
             return volume with { Doubt = VolumeDoubt.Missing };

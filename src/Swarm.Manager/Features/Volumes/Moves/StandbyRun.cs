@@ -89,10 +89,6 @@ internal sealed class StandbyRun(IObjectStore store, VolumeNodes nodes, IReadOnl
             FreezeLimit = isFinal ? TimeSpan.MaxValue : limit,
         };
         var offered = await nodes.Of(volume.NodeId).OfferAsync(offer, cancellation);
-        if (!offered.CanFreeze)
-        {
-            throw new RpcFault(RpcStatus.FailedPrecondition, $"node {map.NameOfNode(volume.NodeId)} runs an older version: upgrade it");
-        }
 
         return Pulls.Of(map, volume, offer, offered, nodes.AddressOf(volume.NodeId));
     }
