@@ -1,5 +1,3 @@
-using System.Net;
-
 namespace Swarm.Api.Client;
 
 public sealed partial class EngineClient
@@ -21,18 +19,9 @@ public sealed partial class EngineClient
             cancellation
         );
 
-    /// <summary>Returns <c>null</c> if the engine is too old to ask other managers.</summary>
-    internal async Task<Wire.RecoveryReport?> TryInquireAsync(CancellationToken cancellation)
-    {
-        try
-        {
-            return await GetAsync("/swarm/recovery", Wire.RecoveryJson.Default.RecoveryReport, cancellation);
-        }
-        catch (EngineClientException e) when (e.Status == HttpStatusCode.NotFound)
-        {
-            return null;
-        }
-    }
+    /// <summary>Makes the engine ask the other managers whether anything speaks against a recovery.</summary>
+    internal Task<Wire.RecoveryReport> InquireAsync(CancellationToken cancellation) =>
+        GetAsync("/swarm/recovery", Wire.RecoveryJson.Default.RecoveryReport, cancellation);
 
     public Task JoinSwarmAsync(Wire.JoinRequest request, CancellationToken cancellation) =>
         PerformAsync(HttpMethod.Post, "/swarm/join", Json(request, Wire.SwarmJson.Default.JoinRequest), cancellation);

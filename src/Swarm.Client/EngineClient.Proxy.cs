@@ -17,7 +17,7 @@ public sealed partial class EngineClient
     public Task RenewCertificateAsync(string host, CancellationToken cancellation) =>
         PerformAsync(HttpMethod.Post, $"/proxy/certificates/{ApiPath.Segment(host)}/renew", null, cancellation);
 
-    /// <summary>Docker and older managers store the label of a limited port without a word, and open the port to all.</summary>
+    /// <summary>Docker stores the label of a limited port without a word, and opens the port to all.</summary>
     /// <exception cref="EngineClientException">A service has that label, and the engine would ignore it.</exception>
     internal async Task RequirePortLimitsAsync(IEnumerable<Wire.ServiceSpec> specs, CancellationToken cancellation)
     {

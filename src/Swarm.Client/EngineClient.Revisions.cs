@@ -39,7 +39,7 @@ public sealed partial class EngineClient
     public Task PromoteServiceAsync(Wire.Service read, CancellationToken cancellation) =>
         WhileSpecStaysAsync(read, version => PostToServiceAsync(read, $"promote?version={version}", cancellation), cancellation);
 
-    /// <summary>Uses Docker's route, because older managers and other engines have no other.</summary>
+    /// <summary>Uses Docker's route, because other engines have no other.</summary>
     private Task<Wire.ServiceUpdateResponse> UndoLastChangeAsync(Wire.Service read, ulong version, CancellationToken cancellation) =>
         CallAsync(
             HttpMethod.Post,

@@ -69,10 +69,6 @@ internal static class OlderTexts
             _ => UpdateObstacle.Start,
         };
 
-    /// <summary>Returns how many failures a completed update has tolerated, by the message of its status.</summary>
-    internal static int FailuresOf(string message) =>
-        message.Split(' ') is [.., var count, "of", _, "new", "tasks", "failed"] && int.TryParse(count, out var failures) ? failures : 0;
-
     internal static bool HasFailedEverywhere(string message) =>
         message.Split(' ') is [.., var count, "of", var all, "new", "tasks", "failed"] && count == all;
 }

@@ -8,8 +8,7 @@ public sealed class RecoverTests
     [Theory]
     [InlineData(403, "", false, "may not ask the others: no such route")]
     [InlineData(403, "--force", true, "Swarm recovered")]
-    [InlineData(404, "", true, "this daemon is too old")]
-    public async Task Only_an_old_daemon_recovers_unforced_without_asking(int status, string flags, bool recovers, string text)
+    public async Task Recovery_without_asking_needs_force(int status, string flags, bool recovers, string text)
     {
         await using var engine = await FakeEngine.StartAsync(context =>
         {

@@ -20,13 +20,11 @@ public sealed class ServiceImageTests
     }
 
     [Theory]
-    [InlineData("--image=app:2", """{"ExecID":"e1"}""", "too old for --image", 1)]
-    [InlineData("--image=app:2", """{"Waiting":"preparing"}""", "too old for --image", 1)]
-    [InlineData("--image=", """{"ExecID":"e1"}""", "--image needs the name", 0)]
-    [InlineData("--with-registry-auth", """{"ExecID":"e1"}""", "needs --image", 0)]
-    public async Task Command_does_not_start_with_another_image_than_was_asked_for(string flag, string line, string error, int posts)
+    [InlineData("--image=", "--image needs the name")]
+    [InlineData("--with-registry-auth", "needs --image")]
+    public async Task Command_does_not_start_with_another_image_than_was_asked_for(string flag, string error)
     {
-        await using var engine = await FakeEngine.AnsweringAsync(200, line + "\n");
+        await using var engine = await FakeEngine.AnsweringAsync(200, """{"ExecID":"e1"}""" + "\n");
 
         var run = await ClientRun.OfAsync(
             "swarm",
@@ -35,6 +33,6 @@ public sealed class ServiceImageTests
 
         Assert.Equal(125, run.Status);
         Assert.Contains(error, run.Error, StringComparison.Ordinal);
-        Assert.Equal(posts, engine.Requests.Count(request => request.Method == "POST"));
+        Assert.DoesNotContain(engine.Requests, request => request.Method == "POST");
     }
 }

@@ -203,6 +203,7 @@ public sealed class ServiceWatchTests
     public void Update_that_tolerated_failures_succeeds_only_if_the_tasks_keep_running()
     {
         var service = Updated("completed", "update completed, but 1 of 1 new tasks failed");
+        service = service with { UpdateStatus = service.UpdateStatus! with { FailedSlots = 1 } };
         Assert.Null(Look(0, service, Task("running")));
         Assert.Equal(ServiceVerdict.Converged, Look(5, service, Task("running")));
     }

@@ -196,11 +196,11 @@ public sealed partial class MountPlanTests
         Assert.DoesNotContain("--node", Remarks, StringComparison.Ordinal);
     }
 
-    /// <summary>A node of an older version answers without contents.</summary>
+    /// <summary>A node may answer without contents.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Deployment_succeeds_once_a_silent_or_older_node_compares(bool hasAnswered)
+    public async Task Deployment_succeeds_once_a_silent_node_compares(bool hasAnswered)
     {
         await using var cluster = await FakeCluster.StartAsync();
         var path = $"{_files.Root}/conf";
@@ -208,7 +208,7 @@ public sealed partial class MountPlanTests
         _files.With("compose.yaml", "services: {a: {image: a, volumes: ['./conf:/t']}}");
 
         var problem = Assert.Single(await ProblemsAsync(new("m1", hasAnswered, [], [], [])));
-        Assert.Contains("Deploy again, or upgrade it", problem, StringComparison.Ordinal);
+        Assert.Contains("Deploy again", problem, StringComparison.Ordinal);
         Assert.Empty(await ProblemsAsync(node with { Contents = [new(path, IsWritten: true, IsEmpty: false, "")] }));
 
         async Task<List<string>> ProblemsAsync(PathsOfNode comparison)

@@ -65,7 +65,8 @@ internal sealed class RecoveryFault : IFault
     {
         foreach (var node in candidates)
         {
-            if (await cluster.Client(node).TryInquireAsync(cancellation) is { } report && !report.Answers.Any(answer => answer.IsObstacle))
+            var report = await cluster.Client(node).InquireAsync(cancellation);
+            if (!report.Answers.Any(answer => answer.IsObstacle))
             {
                 return node;
             }

@@ -128,16 +128,8 @@ internal static class ServiceRunCommand
     )
     {
         string? shown = null;
-        var awaitsImage = request.Image is not null;
         await foreach (var step in call.Session.Engine.RunInServiceAsync(call.Arguments[0], request, auth, call.Cancellation))
         {
-            // The command starts only when its client attaches, so nothing has run yet.
-            if (awaitsImage && step.Image is null)
-            {
-                throw new CommandException("this manager is too old for --image, so the command has not run: upgrade it", Failure);
-            }
-
-            awaitsImage = false;
             switch (step)
             {
                 case { Image: not null, Warning: { } warning }:

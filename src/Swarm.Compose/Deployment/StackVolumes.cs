@@ -18,7 +18,7 @@ internal sealed class StackVolumes(EngineClient client, string stack, IReadOnlyL
     internal static async Task<StackVolumes> FindAsync(EngineClient client, string stack, CancellationToken cancellation)
     {
         var services = await client.ServicesAsync(cancellation, StackDeployment.StackFilter(stack));
-        if (await client.StackRecordsAsync(new(stack, []), cancellation) is not { Kept: not null } records)
+        if (await client.StackRecordsAsync(new(stack, []), cancellation) is not { } records)
         {
             throw new ComposeException("this engine cannot remove the volumes of other nodes: upgrade it, or use `volume rm` on each node");
         }

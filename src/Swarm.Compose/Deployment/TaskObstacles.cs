@@ -7,7 +7,7 @@ internal static class TaskObstacles
 {
     public static bool IsUnhealthy(TaskInspect task) => Of(task) == TaskObstacle.Unhealthy;
 
-    /// <summary>Returns what keeps a task from serving, also if its engine is too old to name it.</summary>
+    /// <summary>Returns what keeps a task from serving. Docker, and a status that an older version has stored, have only a text.</summary>
     public static TaskObstacle Of(TaskInspect task)
     {
         if (task.Status?.Obstacle is { } name)

@@ -24,7 +24,7 @@ public sealed record UiLogin
     /// <summary>The login code. It gives access to all tasks, unless it is <see cref="ReadOnly"/>.</summary>
     public string Code { get; init; } = "";
 
-    /// <summary>Whether the code only lets its user look. A manager before version 1.1 ignores the request for that.</summary>
+    /// <summary>Whether the code only lets its user look.</summary>
     public bool ReadOnly { get; init; }
 
     public override string ToString() => nameof(UiLogin);

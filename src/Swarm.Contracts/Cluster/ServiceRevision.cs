@@ -20,7 +20,7 @@ public sealed record ServiceRevision
     /// <summary>Whether a rollback without a number returns to it.</summary>
     public bool RollbackTarget { get; init; }
 
-    /// <summary>Missing if its spec was too large to keep, and from older engines.</summary>
+    /// <summary>Missing if its spec was too large to keep.</summary>
     public string? Image { get; init; }
 
     /// <summary>Whether a rollback has left it. Only a user's command brings it back.</summary>

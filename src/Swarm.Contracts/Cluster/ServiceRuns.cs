@@ -19,7 +19,7 @@ internal sealed record ServiceRunRequest
 /// <summary>A line of the answer. An empty one only tests the connection.</summary>
 internal sealed record ServiceRunEvent
 {
-    /// <summary>The image that runs, in the first line if the request names one. Older managers leave it out.</summary>
+    /// <summary>The image that runs, in the first line if the request names one.</summary>
     public string? Image { get; init; }
 
     /// <summary>What keeps the command from starting.</summary>

@@ -13,7 +13,7 @@ public sealed record ClusterOverview(
     IReadOnlyList<TaskOverview> Tasks
 )
 {
-    /// <summary>The volumes of services, with the sizes that were last measured. Older managers leave it out.</summary>
+    /// <summary>The volumes of services, with the sizes that were last measured.</summary>
     public IReadOnlyList<ClusterVolume>? Volumes { get; init; }
 }
 
@@ -34,10 +34,10 @@ public sealed record NodeOverview(
     string Note
 )
 {
-    /// <summary>The part of <see cref="TotalCpus"/> that tasks have reserved. Older managers leave it out.</summary>
+    /// <summary>The part of <see cref="TotalCpus"/> that tasks have reserved.</summary>
     public double? ReservedCpus { get; init; }
 
-    /// <summary>The part of <see cref="TotalMemory"/> that tasks have reserved. Older managers leave it out.</summary>
+    /// <summary>The part of <see cref="TotalMemory"/> that tasks have reserved.</summary>
     public long? ReservedMemory { get; init; }
 }
 

@@ -119,7 +119,7 @@ internal sealed class RecoveryInquiry(NodeCredentials credentials, PeerAddressBo
         }
         catch (RpcFault fault) when (fault.IsUnknownCall)
         {
-            // It may lead a cluster of its own release.
+            // A manager that was not upgraded may still lead the others of its release.
             return new Reply(peer.NodeId, null, $"responds, but could not be asked: {fault.Message}", IsAlive: true);
         }
         catch (RpcFault fault) when (fault.GetBaseException() is CertificateTimeException refusal)

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Swarm.Engine.Archives;
 
 namespace Swarm.Engine.Volumes;
 
@@ -9,25 +8,24 @@ namespace Swarm.Engine.Volumes;
 /// <param name="Reason">Why they stay frozen.</param>
 internal sealed record FreezeReport(TimeSpan? Duration, string Reason)
 {
-    /// <summary>No archive is shorter, so an older node sends this much too.</summary>
     private const int BlockSize = 1024;
 
     private static ReadOnlySpan<byte> Mark => "swarm-freeze/1\n"u8;
 
-    /// <summary>Returns the report, and the rest of the export.</summary>
-    internal static async Task<(FreezeReport Report, Stream Archives)> SplitAsync(Stream export, CancellationToken cancellation)
+    /// <summary>Reads the report, after which the export continues with its archives.</summary>
+    /// <exception cref="IOException">The export does not begin with one.</exception>
+    internal static async Task<FreezeReport> ReadAsync(Stream export, CancellationToken cancellation)
     {
         var block = new byte[BlockSize];
-        var length = await export.ReadAtLeastAsync(block, BlockSize, throwOnEndOfStream: false, cancellation);
-        if (length < BlockSize || !block.StartsWith(Mark))
+        await export.ReadExactlyAsync(block, cancellation);
+        if (!block.StartsWith(Mark))
         {
-            var unknown = new FreezeReport(null, "the node or its manager has an earlier version");
-            return (unknown, new PrefixedStream(block.AsMemory(0, length), export));
+            throw new IOException("the export has no report on the freeze");
         }
 
         var lines = Encoding.UTF8.GetString(block.AsSpan(Mark.Length)).TrimEnd('\0').Split('\n', 2);
         var hasEnded = uint.TryParse(lines[0], CultureInfo.InvariantCulture, out var milliseconds);
-        return (new FreezeReport(hasEnded ? TimeSpan.FromMilliseconds(milliseconds) : null, lines[^1]), export);
+        return new FreezeReport(hasEnded ? TimeSpan.FromMilliseconds(milliseconds) : null, lines[^1]);
     }
 
     internal void WriteTo(Stream output)

@@ -53,7 +53,7 @@ internal static class StreamParts
 
             if (_left is < 0 or > MaxChunk)
             {
-                throw new IOException("the node cannot send several volumes at one moment: upgrade it and the managers");
+                throw new IOException("the stream of several volumes is damaged");
             }
 
             var count = Math.Min(_left, buffer.Length);

@@ -27,7 +27,7 @@ public sealed class ChangedFiles
     /// <summary>Ends the block. An archive without one ends with zeros.</summary>
     private static ReadOnlySpan<byte> Mark => "swarm-changed/1\n"u8;
 
-    /// <summary>Copies an archive without the block, which older engines do not send.</summary>
+    /// <summary>Copies an archive without the block, if it has one.</summary>
     public static async Task<ChangedFiles> SplitAsync(Stream input, Stream archive, CancellationToken cancellation)
     {
         var buffer = new byte[CopySize + BlockSize];

@@ -193,7 +193,7 @@ public sealed class FrozenVolumeTests
         await Task.Run(() => fixture.Engine.VolumeExporter.Export(request, receiver, default));
 
         sent.Position = 0;
-        Assert.NotNull((await Engine.Volumes.FreezeReport.SplitAsync(sent, default)).Report.Duration);
+        Assert.NotNull((await Engine.Volumes.FreezeReport.ReadAsync(sent, default)).Duration);
         Assert.Contains("in the freeze", await new StreamReader(sent).ReadToEndAsync(), StringComparison.Ordinal);
         Assert.Empty(Directory.GetDirectories(fixture.Options.VolumesPath, "_backup-*", SearchOption.AllDirectories));
     }

@@ -99,10 +99,10 @@ public sealed class TemporaryCopyTests : IDisposable
         await Task.Run(() => fixture.Engine.VolumeExporter.Export(Request, export, default));
 
         export.Position = 0;
-        var (report, archive) = await FreezeReport.SplitAsync(export, default);
+        var report = await FreezeReport.ReadAsync(export, default);
         Assert.Null(report.Duration);
         Assert.Contains("a copy of volume data needs 17 MiB", report.Reason, StringComparison.Ordinal);
-        await TarFile.ExtractToDirectoryAsync(archive, _folder.Make("restored"), overwriteFiles: false);
+        await TarFile.ExtractToDirectoryAsync(export, _folder.Make("restored"), overwriteFiles: false);
         Run($"cmp table {_folder["restored"]}/table; test ! -e ../_backup-*");
     }
 
@@ -163,19 +163,6 @@ public sealed class TemporaryCopyTests : IDisposable
         Assert.Equal("volume data has moved or was replaced during its backup", failure.Message);
         volumes.DeleteOldBackupCopies();
         Assert.Equal("first\n", Run("find volumes -name first -printf '%f\\n'", Disk));
-    }
-
-    [Fact]
-    public async Task Export_of_an_older_node_has_no_report_and_loses_no_byte()
-    {
-        byte[] sent = [.. Enumerable.Range(0, 5000).Select(number => (byte)number)];
-        using var received = new MemoryStream();
-
-        var (report, archive) = await FreezeReport.SplitAsync(new MemoryStream(sent), default);
-
-        await archive.CopyToAsync(received);
-        Assert.Null(report.Duration);
-        Assert.Equal(sent, received.ToArray());
     }
 
     private static Engine.Containers.ExportRequest Request =>

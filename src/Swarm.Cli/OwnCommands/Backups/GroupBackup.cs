@@ -96,7 +96,7 @@ internal sealed class GroupBackup(Cli cli, EngineClient client, BackupWriter wri
         CancellationToken cancellation
     )
     {
-        var (report, archives) = await FreezeReport.SplitAsync(export, cancellation);
+        var report = await FreezeReport.ReadAsync(export, cancellation);
         var (names, start) = (string.Join(", ", sources.Select(source => source.Name)), cli.Time.GetTimestamp());
         if (report.Duration is null)
         {
@@ -104,7 +104,7 @@ internal sealed class GroupBackup(Cli cli, EngineClient client, BackupWriter wri
             await cli.Error.WriteLineAsync($"WARNING: the containers of {names} stay frozen until all data has been sent: {reason}");
         }
 
-        await ReceiveAsync(sources, archives, outputs, cancellation);
+        await ReceiveAsync(sources, export, outputs, cancellation);
         var frozen = report.Duration ?? cli.Time.GetElapsedTime(start);
         await cli.Out.WriteLineAsync($"Froze the containers of {names} for {frozen.TotalSeconds:0.00} s");
     }

@@ -17,7 +17,7 @@ internal static class VolumeOrigins
             return VolumeOrigin.OfEngine(info.Name ?? "", info.ID ?? "");
         }
 
-        // Docker's API names the cluster only on managers. A worker of an older version counts as a cluster of its own.
+        // Docker's API names the cluster only on managers. A worker of Docker counts as a cluster of its own.
         using var ping = await client.RequestAsync(HttpMethod.Get, "/_ping", cancellation);
         var cluster = ping.Headers.TryGetValues("Swarm-Cluster", out var values) ? values.First() : member.Cluster?.ID;
         return VolumeOrigin.OfNode(info.Name ?? "", member.NodeID, cluster ?? member.NodeID);

@@ -36,7 +36,7 @@ internal static class RecoverCommand
             new Command("recover", description) { listen, advertise, dryRun, force },
             async (parsed, client, cancellation) =>
             {
-                var report = await InquireAsync(cli, client, cancellation);
+                var report = await InquireAsync(client, cancellation);
                 var refusal = parsed.GetValue(force) ? null : RefusalOf(report);
                 if (parsed.GetValue(dryRun))
                 {
@@ -83,14 +83,11 @@ internal static class RecoverCommand
         );
     }
 
-    private static async Task<RecoveryReport> InquireAsync(Cli cli, EngineClient client, CancellationToken cancellation)
+    private static async Task<RecoveryReport> InquireAsync(EngineClient client, CancellationToken cancellation)
     {
         try
         {
-            if (await client.TryInquireAsync(cancellation) is { } report)
-            {
-                return report;
-            }
+            return await client.InquireAsync(cancellation);
         }
         catch (EngineClientException refusal) when (refusal.Status == HttpStatusCode.Forbidden)
         {
@@ -99,9 +96,6 @@ internal static class RecoverCommand
                 [new("", "this node", $"may not ask the others: {refusal.Message}", IsObstacle: true)]
             );
         }
-
-        await cli.Error.WriteLineAsync("WARNING: the other managers were not asked, because this daemon is too old");
-        return new RecoveryReport(IsRemoved: false, []);
     }
 
     private static string? RefusalOf(RecoveryReport report)

@@ -170,14 +170,14 @@ internal static class ProxyCommands
                 AcmeEabKey = parsed.GetValue(eabKey) is { } keyFile ? TextFile.Read(keyFile).Trim() : parsed.GetValue(eabId),
                 FloatingAddresses = Change(
                     "floating address",
-                    current.FloatingAddresses,
+                    current.FloatingAddresses ?? [],
                     parsed.GetValue(add) ?? [],
                     parsed.GetValue(remove) ?? [],
                     text => IPAddress.TryParse(text, out var address) ? $"{address}" : null
                 ),
                 TrustedProxies = Change(
                     "trusted proxy",
-                    current.TrustedProxies,
+                    current.TrustedProxies ?? [],
                     parsed.GetValue(trust) ?? [],
                     parsed.GetValue(distrust) ?? [],
                     Model.NetworkText.TryRead
@@ -209,7 +209,7 @@ internal static class ProxyCommands
     /// <param name="stored">Returns an item as the engine lists it, or <c>null</c> if it is invalid.</param>
     private static List<string>? Change(
         string item,
-        IReadOnlyList<string>? current,
+        IReadOnlyList<string> current,
         string[] added,
         string[] removed,
         Func<string, string?> stored
@@ -218,11 +218,6 @@ internal static class ProxyCommands
         if (added.Length + removed.Length == 0)
         {
             return null;
-        }
-
-        if (current is null)
-        {
-            throw new CommandException($"this engine is too old for a {item}: upgrade it");
         }
 
         var unwanted = removed.Select(text => stored(text) ?? text).ToList();

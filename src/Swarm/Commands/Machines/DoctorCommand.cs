@@ -59,7 +59,7 @@ internal static class DoctorCommand
         catch (EngineClientException e) when (e.Status == HttpStatusCode.NotFound)
         {
             var info = await client.InfoAsync(cancellation);
-            var text = $"{info.ServerVersion} is Docker, or a Swarm that is too old to be checked";
+            var text = $"{info.ServerVersion} is not Swarm, so it cannot be checked";
             return [new(info.Name ?? "", [Finding.Warning("version", text, "install the current version of Swarm")])];
         }
     }

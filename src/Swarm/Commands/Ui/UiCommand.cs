@@ -47,11 +47,6 @@ internal static class UiCommand
             };
             var lab = await LabLink.FindAsync(cli, client, cancellation);
             var login = await client.EnableUiAsync(spec, cancellation);
-            if (spec.ReadOnly == true && !login.ReadOnly)
-            {
-                throw new CommandException("this manager cannot make read-only links: upgrade it");
-            }
-
             var urls = login.Urls;
             if (lab is not null && urls is [var inside, ..])
             {

@@ -89,7 +89,6 @@ internal sealed class StandbyRun(IObjectStore store, VolumeNodes nodes, IReadOnl
             FreezeLimit = isFinal ? TimeSpan.MaxValue : limit,
         };
         var offered = await nodes.Of(volume.NodeId).OfferAsync(offer, cancellation);
-
         return Pulls.Of(map, volume, offer, offered, nodes.AddressOf(volume.NodeId));
     }
 
