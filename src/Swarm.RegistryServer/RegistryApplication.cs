@@ -58,7 +58,7 @@ public sealed partial class RegistryApplication : IAsyncDisposable
     )
     {
         _logger = loggers.CreateLogger<RegistryApplication>();
-        var catalog = new RegistryCatalog(store, time);
+        var catalog = new RegistryCatalog(store);
         var reader = new ContentReader(store, storage);
         var writer = new BlobWriter(store, nodeId, catalog, storage, time);
         _mirrors = new Mirrors(store, nodeId, catalog, storage, writer, loggers.CreateLogger<Mirrors>());

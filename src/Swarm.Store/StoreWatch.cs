@@ -42,10 +42,6 @@ public sealed class StoreWatch : IDisposable
     /// <summary>The view before the first commit.</summary>
     public StoreView Start { get; }
 
-    /// <summary>Remains for programs that were compiled against older packages.</summary>
-    /// <exception cref="WatchLaggedException">Thrown by reads after commits were dropped.</exception>
-    public ChannelReader<StoreCommit> Commits => _commits.Reader;
-
     /// <summary>Whether commits were dropped, and all earlier ones have been read.</summary>
     internal bool IsAtGap => _commits.Reader.Completion.IsFaulted;
 

@@ -156,7 +156,7 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
         guard.CountBuffers(builder);
         var tokens = new UiTokens(settings.Key, time);
         var audit = new PageAudit(Audit, time);
-        var actions = Services is null ? null : new ActionForms(store, new ClusterActions(Services, new NodeControl(store, time)), audit);
+        var actions = Services is null ? null : new ActionForms(store, new ClusterActions(Services, new NodeControl(store)), audit);
         Entrance[] entrances = [new(tokens, IsReadOnly: false), new(tokens.ForReaders(), IsReadOnly: true)];
         var gate = new UiGate(entrances, _spent, new UiRoutes(store, tasks, actions, audit, time, logger), audit, time, logger);
         var server = builder.Build();

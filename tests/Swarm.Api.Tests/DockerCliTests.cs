@@ -216,9 +216,10 @@ public sealed class DockerCliTests
         );
         using var watch = host.Store.Watch();
         using var deadline = new CancellationTokenSource(TestHost.Deadline);
-        while (
-            watch.Start.Services.Count == 0 && !(await watch.Commits.ReadAsync(deadline.Token)).Changes.Any(change => change.New is Service)
-        ) { }
+        if (watch.Start.Services.Count == 0)
+        {
+            await watch.WaitForAsync(commit => commit.Changes.Any(change => change.New is Service), deadline.Token);
+        }
 
         var service = host.Store.View.Services.FindByName("web")!;
         await host.CommitAsync(transaction =>

@@ -73,7 +73,7 @@ internal static class SchedulerBenchmark
         loop.Reset(watch.Start, TimeSpan.Zero);
         for (var isBusy = true; isBusy; )
         {
-            while (watch.Commits.TryRead(out var commit))
+            while (watch.TryRead() is { } commit)
             {
                 loop.Observe(commit);
             }

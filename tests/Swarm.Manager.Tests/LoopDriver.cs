@@ -76,7 +76,7 @@ internal sealed class LoopDriver
     {
         foreach (var (loop, watch) in _loops)
         {
-            while (watch.Commits.TryRead(out _)) { }
+            while (watch.TryRead() is not null) { }
 
             loop.Reset(View, Time.GetUtcNow() - Time.Start);
         }
@@ -104,7 +104,7 @@ internal sealed class LoopDriver
         var hasChanges = false;
         foreach (var (loop, watch) in _loops)
         {
-            while (watch.Commits.TryRead(out var commit))
+            while (watch.TryRead() is { } commit)
             {
                 loop.Observe(commit);
             }

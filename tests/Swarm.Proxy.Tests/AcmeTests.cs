@@ -313,9 +313,10 @@ public sealed class AcmeTests : IAsyncLifetime
     private async Task FeedAsync()
     {
         using var watch = _store.Watch();
-        await foreach (var commit in watch.Commits.ReadAllAsync(_stop.Token))
+        while (true)
         {
-            await _rig.ApplyAsync(SiteCatalog.ConfigurationOf(commit.View));
+            await watch.WaitForAsync(_ => true, _stop.Token);
+            await _rig.ApplyAsync(SiteCatalog.ConfigurationOf(_store.View));
         }
     }
 

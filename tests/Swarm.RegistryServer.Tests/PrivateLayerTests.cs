@@ -77,7 +77,7 @@ public sealed class PrivateLayerTests : IAsyncLifetime
     public async Task Size_that_a_mirrored_manifest_states_does_not_spoil_a_later_push()
     {
         var digest = DigestOf(Bytes("later"));
-        await new RegistryCatalog(_managers.Store, _managers.Time).AddBlobAsync(Mirrored, digest, 99, holders: [], default);
+        await new RegistryCatalog(_managers.Store).AddBlobAsync(Mirrored, digest, 99, holders: [], default);
         await _client.PushBlobAsync("open/app", Bytes("later"));
         Assert.Equal(5, _managers.Store.View.RegistryBlobs.Find(digest)!.SizeIn("open/app"));
     }

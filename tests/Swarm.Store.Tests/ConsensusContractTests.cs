@@ -40,7 +40,7 @@ public abstract class ConsensusContractTests
             var seen = histories[id] = [];
             await cluster.Until(() =>
             {
-                while (watch.Commits.TryRead(out var commit))
+                while (watch.TryRead() is { } commit)
                 {
                     seen.AddRange(commit.Changes.Select(change => $"{change.Object.Id}@{change.Object.Meta.Version}"));
                 }

@@ -147,7 +147,7 @@ public sealed class MixedVersionTests
         using var watch = _state.Tables.Watch();
         Apply(Write(ChangeKind.Create, "v1", "data", [1]));
 
-        Assert.True(watch.Commits.TryRead(out var commit));
+        var commit = Assert.IsType<StoreCommit>(watch.TryRead());
         Assert.Equal((UnknownTable, "v1"), (commit.Changes[0].Table, commit.Changes[0].Object.Id));
     }
 

@@ -222,13 +222,12 @@ public sealed class WatchPropertyTests
         {
             for (var i = 0; i < count; i++)
             {
-                if (_watch.Commits.TryRead(out var commit))
+                if (_watch.TryRead() is { } commit)
                 {
                     Apply(commit);
                 }
-                else if (_watch.Commits.Completion.IsFaulted)
+                else if (_watch.IsAtGap)
                 {
-                    Assert.IsType<WatchLaggedException>(_watch.Commits.Completion.Exception!.InnerException);
                     _watch.Dispose();
                     _watch = _open();
                     StartedOver++;
@@ -243,7 +242,7 @@ public sealed class WatchPropertyTests
             _content = [.. _copy.Select(entry => $"{entry.Key}@{entry.Value}")];
         }
 
-        internal async Task WaitAsync(CancellationToken cancellation) => await _watch.Commits.WaitToReadAsync(cancellation);
+        internal async Task WaitAsync(CancellationToken cancellation) => await _watch.WaitAsync(cancellation);
 
         internal void Close() => _watch.Dispose();
 

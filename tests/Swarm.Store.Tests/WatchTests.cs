@@ -20,13 +20,13 @@ public sealed class WatchTests
 
         for (var i = 0; i < 100; i++)
         {
-            Assert.True(watch.Commits.TryRead(out var commit));
+            var commit = Assert.IsType<StoreCommit>(watch.TryRead());
             var change = Assert.Single(commit.Changes);
             Assert.Equal((ChangeKind.Create, $"n{i:D2}"), (change.Kind, change.Object.Id));
             Assert.NotNull(commit.View.Nodes.Find($"n{i:D2}"));
         }
 
-        Assert.False(watch.Commits.TryRead(out _));
+        Assert.Null(watch.TryRead());
     }
 
     [Fact]
@@ -37,10 +37,10 @@ public sealed class WatchTests
         var read = _store.View.Nodes.Find("n1")!;
         await _store.CommitAsync(new StoreTransaction().Update(read), CancellationToken.None);
         await _store.CommitAsync(new StoreTransaction().Delete(_store.View.Nodes.Find("n1")!), CancellationToken.None);
-        Assert.True(watch.Commits.TryRead(out var update));
+        var update = Assert.IsType<StoreCommit>(watch.TryRead());
         Assert.Same(read, update.Changes[0].Old);
         Assert.NotNull(update.Changes[0].New);
-        Assert.True(watch.Commits.TryRead(out var delete));
+        var delete = Assert.IsType<StoreCommit>(watch.TryRead());
         Assert.Null(delete.Changes[0].New);
     }
 
@@ -52,14 +52,14 @@ public sealed class WatchTests
         var results = tables.Apply(7, DateTimeOffset.UnixEpoch, [Creating("n1"), Creating("n1"), Creating("n2")]);
         Assert.Equal([CommitStatus.Committed, CommitStatus.Exists, CommitStatus.Committed], results.Select(result => result.Status));
         Assert.Equal((7, 2), (tables.View.Index, tables.View.Nodes.Count));
-        Assert.True(watch.Commits.TryRead(out var first));
+        var first = Assert.IsType<StoreCommit>(watch.TryRead());
         Assert.Equal((7, 1), (first.View.Index, first.View.Nodes.Count));
-        Assert.True(watch.Commits.TryRead(out var second));
+        var second = Assert.IsType<StoreCommit>(watch.TryRead());
         Assert.Same(tables.View, second.View);
-        Assert.False(watch.Commits.TryRead(out _));
+        Assert.Null(watch.TryRead());
         tables.Apply(8, DateTimeOffset.UnixEpoch, [Creating("n2")]);
         Assert.Equal(8, tables.View.Index);
-        Assert.False(watch.Commits.TryRead(out _));
+        Assert.Null(watch.TryRead());
 
         static LogTransaction Creating(string id) => new() { Changes = [.. new StoreTransaction().Create(new Node { Id = id }).Changes] };
     }
@@ -73,7 +73,7 @@ public sealed class WatchTests
             CommitStatus.Exists,
             (await _store.CommitAsync(new StoreTransaction().Create(new Node { Id = "n1" }), CancellationToken.None)).Status
         );
-        Assert.False(watch.Commits.TryRead(out _));
+        Assert.Null(watch.TryRead());
     }
 
     [Fact]
@@ -86,13 +86,13 @@ public sealed class WatchTests
         }
 
         var read = 0;
-        while (watch.Commits.TryRead(out _))
+        while (watch.TryRead() is not null)
         {
             read++;
         }
 
         Assert.Equal(StoreWatch.Capacity, read);
-        await Assert.ThrowsAsync<WatchLaggedException>(() => watch.Commits.Completion);
+        Assert.True(watch.IsAtGap);
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class WatchTests
         var watch = _store.Watch();
         watch.Dispose();
         await CreateAsync("n1");
-        Assert.False(watch.Commits.TryRead(out _));
+        Assert.Null(watch.TryRead());
     }
 
     private Task CreateAsync(string id) => _store.CommitAsync(new StoreTransaction().Create(new Node { Id = id }), CancellationToken.None);

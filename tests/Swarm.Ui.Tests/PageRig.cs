@@ -23,7 +23,7 @@ internal sealed class PageRig
         var (audit, log) = (new PageAudit(AuditTrail.None, Time), NullLogger.Instance);
         (Store, Tokens) = (new MemoryStore(Time), new UiTokens(new byte[32], Time));
         Services = new ServiceControl(Store, new IdSource(new Random(1)), Time);
-        var actions = new ActionForms(Store, new ClusterActions(Services, new NodeControl(Store, Time)), audit);
+        var actions = new ActionForms(Store, new ClusterActions(Services, new NodeControl(Store)), audit);
         var routes = new UiRoutes(Store, new NodeTaskAccess(Store, null!, Time), actions, audit, Time, log);
         _gate = new UiGate(
             [new(Tokens, false), new(Tokens.ForReaders(), true)],

@@ -126,7 +126,7 @@ internal sealed partial class RegistryService(
         {
             try
             {
-                await new RegistryCatalog(member.Store, time).RemoveHolderAsync(digest, nodeId, cancellation);
+                await new RegistryCatalog(member.Store).RemoveHolderAsync(digest, nodeId, cancellation);
                 _unreported.Remove(digest);
             }
             catch (Exception e) when (e is NoLeaderException or ControlException)

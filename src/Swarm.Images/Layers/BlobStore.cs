@@ -210,16 +210,6 @@ public sealed class BlobStore
         }
     }
 
-    /// <summary>Deletes partial downloads that were last written before <paramref name="before"/>.</summary>
-    public void DropPartials(DateTimeOffset before)
-    {
-        var unfinished = new DirectoryInfo(_ingest).EnumerateFiles().Where(file => OwnNames.IsUnfinishedBlob(file.Name));
-        foreach (var file in unfinished.Where(file => file.LastWriteTimeUtc < before.UtcDateTime))
-        {
-            file.Delete();
-        }
-    }
-
     /// <summary>Sets the time of the last write, so that <see cref="Sweep"/> keeps the blob. Returns false if it does not exist.</summary>
     public bool TryTouch(Digest digest, DateTimeOffset now)
     {

@@ -13,10 +13,6 @@ namespace Swarm.Manager.Control;
 /// </summary>
 public sealed class NetworkControl(IObjectStore store, IdSource ids)
 {
-    /// <summary>For older programs. The time comes from the store.</summary>
-    public NetworkControl(IObjectStore store, IdSource ids, TimeProvider time)
-        : this(store, ids) { }
-
     /// <summary>Creates the network and returns it with its addresses and VXLAN identifier.</summary>
     /// <param name="requested">The requested network, without id, VXLAN identifier and pools.</param>
     /// <exception cref="ControlException">The request was rejected.</exception>

@@ -9,10 +9,6 @@ namespace Swarm.Manager.Control;
 /// <summary>Implements user requests that change nodes.</summary>
 public sealed class NodeControl(IObjectStore store)
 {
-    /// <summary>For older programs. The time comes from the store.</summary>
-    public NodeControl(IObjectStore store, TimeProvider? time = null)
-        : this(store) { }
-
     /// <param name="version">The node version on which the user based the request.</param>
     /// <exception cref="ControlException">
     /// The request was rejected: the version is out of date, or the managers would lose their quorum.

@@ -62,7 +62,7 @@ internal sealed class ContentHandover(IObjectStore store, IRegistryPeers peers, 
             try
             {
                 await RegistryReplication.StoreAsync(peers, target, digest, blob.Size, [node], cancellation);
-                await new RegistryCatalog(store, time).ChangeHoldersAsync(
+                await new RegistryCatalog(store).ChangeHoldersAsync(
                     digest,
                     holders => [.. holders.Prepend(target.Id).Distinct()],
                     cancellation

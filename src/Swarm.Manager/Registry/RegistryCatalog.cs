@@ -12,10 +12,6 @@ namespace Swarm.Manager.Registry;
 /// </summary>
 public sealed class RegistryCatalog(IObjectStore store)
 {
-    /// <summary>For older programs. The time comes from the store.</summary>
-    public RegistryCatalog(IObjectStore store, TimeProvider time)
-        : this(store) { }
-
     /// <summary>
     /// How long a repository keeps a blob that no manifest uses, because the push that needs it may still be running.
     /// </summary>
@@ -147,10 +143,6 @@ public sealed class RegistryCatalog(IObjectStore store)
             nameTaken: null,
             cancellation
         );
-
-    /// <summary>For older programs. Returns whether half of the lifetime of a blob's link has passed.</summary>
-    public bool IsLinkOld(StoreView view, string repository, string digest) =>
-        view.RegistryBlobs.Find(digest)?.LinkOf(repository) is { } link && IsOld(link);
 
     /// <summary>Returns whether a push that relies on a blob or a manifest must claim it with <see cref="TryLinkAsync"/>.</summary>
     internal static bool NeedsClaim(StoreView view, string repository, string digest) =>
@@ -390,6 +382,4 @@ public sealed class RegistryCatalog(IObjectStore store)
         var all = others.Add(link with { LinkedAt = store.View.Now, IsClaimed = isClaimed });
         return blob with { Repositories = [.. all.OrderBy(one => one.Repository, StringComparer.Ordinal)] };
     }
-
-    private bool IsOld(RepositoryLink link) => store.View.Now - link.LinkedAt > UnusedLifetime / 2;
 }

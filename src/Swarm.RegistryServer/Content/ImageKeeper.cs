@@ -90,7 +90,7 @@ internal sealed class ImageKeeper(IObjectStore store, string nodeId, RegistrySto
     {
         var (holder, content) = await FindAsync(digest, cancellation);
         var manifest = ManifestReader.Read(OwnRepositories.Images, content, mediaType: "");
-        var catalog = new RegistryCatalog(store, time);
+        var catalog = new RegistryCatalog(store);
         RegistryError? failure = null;
         foreach (
             var (part, size) in manifest.Parts.Select(part => (part.Digest!, part.Size)).Append(($"{digest}", content.Length)).Distinct()

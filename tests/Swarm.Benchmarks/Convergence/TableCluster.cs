@@ -209,8 +209,10 @@ internal sealed class TableCluster : IAsyncDisposable
         using var watch = Store.Watch();
         var builder = new NetworkTablesBuilder(watch.Start);
         var snapshot = builder.Take(watch.Start, new NetworkSnapshot(StoreView.Empty, ImmutableDictionary<string, NetworkTable>.Empty));
-        await foreach (var commit in watch.Commits.ReadAllAsync(_end.Token))
+        while (true)
         {
+            await watch.WaitAsync(_end.Token);
+            var commit = watch.TryRead() ?? throw new WatchLaggedException();
             builder.Observe(commit);
             var next = builder.Take(commit.View, snapshot);
             if (!ReferenceEquals(next.ByNetwork.GetValueOrDefault(Network), snapshot.ByNetwork.GetValueOrDefault(Network)))

@@ -167,7 +167,7 @@ public sealed class AllocationTests : AllocationScenario
 
         ChangeBatch Decide(AllocationLoop loop)
         {
-            Assert.True(watch.Commits.TryRead(out var commit));
+            var commit = Assert.IsType<StoreCommit>(watch.TryRead());
             loop.Observe(commit);
             var batch = new ChangeBatch(StoreTransaction.MaxChanges);
             loop.Decide(Cluster.View, batch, Cluster.Time.GetUtcNow(), TimeSpan.Zero);
@@ -192,7 +192,7 @@ public sealed class AllocationTests : AllocationScenario
     [Fact]
     public async Task Allocator_assigns_addresses_from_the_pools_of_a_created_network()
     {
-        var control = new NetworkControl(Cluster.Store, new IdSource(new Random(3)), TimeProvider.System);
+        var control = new NetworkControl(Cluster.Store, new IdSource(new Random(3)));
         var created = await control.CreateAsync(
             new Network
             {

@@ -17,7 +17,7 @@ public sealed class NetworkControlTests
     public NetworkControlTests()
     {
         _store = new ScriptedStore(_memory);
-        _control = new NetworkControl(_store, new IdSource(new Random(7)), TimeProvider.System);
+        _control = new NetworkControl(_store, new IdSource(new Random(7)));
         Write(
             new StoreTransaction().Create(
                 new Cluster
@@ -72,7 +72,7 @@ public sealed class NetworkControlTests
         _store.BeforeCommit = async () =>
         {
             _store.BeforeCommit = null;
-            await new NetworkControl(_memory, new IdSource(new Random(8)), TimeProvider.System).CreateAsync(Requested("other"), None);
+            await new NetworkControl(_memory, new IdSource(new Random(8))).CreateAsync(Requested("other"), None);
         };
         var mine = await _control.CreateAsync(Requested("mine"), None);
         Assert.Equal(["10.0.0.0/24", "10.0.1.0/24"], _memory.View.Networks.Select(network => network.Pools.Single().Subnet).Order());

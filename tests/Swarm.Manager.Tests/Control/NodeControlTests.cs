@@ -50,7 +50,7 @@ public sealed class NodeControlTests
         );
         using var watch = store.Watch();
         await new NodeControl(store).RemoveAsync("w1", force: true, default);
-        var commit = await watch.Commits.ReadAsync();
+        var commit = await watch.NextAsync();
         Assert.Null(commit.View.Nodes.Find("w1"));
         Assert.True(RemovedNodes.Contains(commit.View, "w1"));
     }

@@ -135,7 +135,7 @@ public sealed class JoiningTests : IAsyncLifetime
     private async Task WaitUntilAsync(Func<StoreView, bool> condition)
     {
         using var watch = _store.Watch();
-        for (var view = watch.Start; !condition(view); view = (await watch.Commits.ReadAsync(_stop.Token)).View) { }
+        for (var view = watch.Start; !condition(view); view = (await watch.NextAsync(_stop.Token)).View) { }
     }
 
     private async Task CommitAsync(StoreTransaction transaction) =>

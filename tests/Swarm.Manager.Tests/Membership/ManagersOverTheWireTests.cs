@@ -121,7 +121,7 @@ public sealed class ManagersOverTheWireTests : IAsyncLifetime
     private async Task WaitUntilAsync(IObjectStore store, Func<StoreView, bool> condition)
     {
         using var watch = store.Watch();
-        for (var view = watch.Start; !condition(view); view = (await watch.Commits.ReadAsync(_deadline.Token)).View) { }
+        for (var view = watch.Start; !condition(view); view = (await watch.NextAsync(_deadline.Token)).View) { }
     }
 
     private string PathOf(int index) => Path.Combine(_path, "m" + index);

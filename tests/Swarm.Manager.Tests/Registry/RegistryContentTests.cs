@@ -23,7 +23,7 @@ public sealed class RegistryContentTests : IRegistryPeers
     public RegistryContentTests()
     {
         _store = new MemoryStore(_time);
-        _catalog = new RegistryCatalog(_store, _time);
+        _catalog = new RegistryCatalog(_store);
     }
 
     [Fact]

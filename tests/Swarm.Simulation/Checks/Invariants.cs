@@ -44,7 +44,7 @@ public sealed class Invariants(SimulatedCluster world)
 
     public void OnCommit()
     {
-        while (_watch.Commits.TryRead(out var commit))
+        while (_watch.TryRead() is { } commit)
         {
             _violations.AddRange(_rollouts.OnCommit(commit));
             _violations.AddRange(_serving.OnCommit(commit));

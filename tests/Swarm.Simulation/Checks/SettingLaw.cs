@@ -20,7 +20,7 @@ internal sealed class SettingLaw(SimulatedCluster world)
     /// <summary>Checks the commits since the last call.</summary>
     internal void Check()
     {
-        while (_watch.Commits.TryRead(out var commit))
+        while (_watch.TryRead() is { } commit)
         {
             foreach (var change in commit.Changes)
             {

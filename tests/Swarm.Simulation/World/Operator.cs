@@ -15,7 +15,7 @@ internal sealed class Operator(SimulatedCluster world)
         world.RequestClock
     );
     private readonly PayloadControl _secrets = new(world.Store, new IdSource(world.Random), PayloadKind.Secret);
-    private readonly NodeControl _nodes = new(world.Store, world.RequestClock);
+    private readonly NodeControl _nodes = new(world.Store);
 
     internal static ServiceSpec WithImage(ServiceSpec spec, string image) =>
         spec with

@@ -15,10 +15,6 @@ public sealed record RestoreReport(int Services, int Networks, int Secrets, int 
 /// </summary>
 public sealed class BackupControl(IObjectStore store)
 {
-    /// <summary>For older programs. The time comes from the store.</summary>
-    public BackupControl(IObjectStore store, TimeProvider time)
-        : this(store) { }
-
     /// <summary>Maximum size of a backup in bytes. It is held in memory.</summary>
     public const int MaxSize = 1 << 30;
 

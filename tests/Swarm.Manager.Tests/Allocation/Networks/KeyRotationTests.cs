@@ -14,7 +14,7 @@ public sealed class KeyRotationTests
 
     public KeyRotationTests()
     {
-        _control = new NetworkControl(_cluster.Store, new IdSource(new Random(7)), _cluster.Time);
+        _control = new NetworkControl(_cluster.Store, new IdSource(new Random(7)));
         _cluster.Write(transaction => transaction.Create(new Cluster { Id = "cluster", NetworksCreated = 1 }));
     }
 

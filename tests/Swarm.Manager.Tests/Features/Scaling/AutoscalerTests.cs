@@ -192,8 +192,8 @@ public sealed class AutoscalerTests
 
         _cluster.Loops.Write(change => change.Create(new Service { Id = "service", Spec = ScaleLabelsTests.Spec("=3-5 .cpu=1") }));
 
-        await watch.Commits.ReadAsync(stop.Token);
-        await watch.Commits.ReadAsync(stop.Token);
+        await watch.NextAsync(stop.Token);
+        await watch.NextAsync(stop.Token);
         Assert.Equal((3ul, "the bounds are 3-5"), (Replicas, Scale.Reason));
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);

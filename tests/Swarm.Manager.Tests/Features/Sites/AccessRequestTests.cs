@@ -188,7 +188,7 @@ public sealed partial class AccessRequestTests
         var feed = new ProxyFeed(_store.View);
         using var watch = _store.Watch();
         await _store.CommitAsync(new StoreTransaction().Delete(_store.View.Secrets.Find(secret.Id)!), default);
-        Assert.True(feed.IsAffectedBy(await watch.Commits.ReadAsync()) && feed.Update(_store.View));
+        Assert.True(feed.IsAffectedBy(await watch.NextAsync()) && feed.Update(_store.View));
         Assert.Equal(("staff", 0), (feed.Current.Sites[0].Guard!.UsersSecret, feed.Current.Sites[0].Guard!.Users.Length));
         Assert.Contains("is closed: secret not found: staff", Assert.Single(AccessConditions.Of(_store.View)).Message);
     }

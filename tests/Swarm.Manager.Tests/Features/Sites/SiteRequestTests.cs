@@ -172,7 +172,7 @@ public sealed class SiteRequestTests
         bool HasChanged()
         {
             var hasChanged = false;
-            while (watch.Commits.TryRead(out var commit))
+            while (watch.TryRead() is { } commit)
             {
                 hasChanged |= feed.IsAffectedBy(commit) && feed.Update(commit.View);
             }

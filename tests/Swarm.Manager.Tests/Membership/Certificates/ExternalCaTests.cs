@@ -173,7 +173,7 @@ public sealed class ExternalCaTests : IDisposable
             Microsoft.Extensions.Logging.Abstractions.NullLogger<RootRotationLoop>.Instance
         ).RunAsync(leading.Token);
         using var watch = _cluster.Store.Watch();
-        for (var view = watch.Start; view.Cluster!.RootCa.Rotation is not null; view = (await watch.Commits.ReadAsync(leading.Token)).View)
+        for (var view = watch.Start; view.Cluster!.RootCa.Rotation is not null; view = (await watch.NextAsync(leading.Token)).View)
         { }
 
         await leading.CancelAsync();

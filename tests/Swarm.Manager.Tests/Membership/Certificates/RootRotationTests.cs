@@ -279,7 +279,7 @@ public sealed class RootRotationTests : IDisposable
     private async Task WaitUntilAsync(Func<StoreView, bool> condition)
     {
         using var watch = _cluster.Store.Watch();
-        for (var view = watch.Start; !condition(view); view = (await watch.Commits.ReadAsync(_deadline.Token)).View) { }
+        for (var view = watch.Start; !condition(view); view = (await watch.NextAsync(_deadline.Token)).View) { }
     }
 
     private static bool Trusts(NodeCredentials node, NodeCredentials peer)

@@ -164,7 +164,7 @@ public sealed class BackupControlTests
     public async Task Other_data_is_refused(string hex) =>
         Assert.Equal(400, (await Assert.ThrowsAsync<ControlException>(() => RestoreAsync(Convert.FromHexString(hex)))).Status);
 
-    private static BackupControl Backups(LabelledCluster cluster) => new(cluster.Loops.Store, cluster.Loops.Time);
+    private static BackupControl Backups(LabelledCluster cluster) => new(cluster.Loops.Store);
 
     private static LabelledCluster Founded(string id, int seed, string pool)
     {

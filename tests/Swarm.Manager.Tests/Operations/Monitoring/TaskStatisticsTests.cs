@@ -22,7 +22,7 @@ public sealed class TaskStatisticsTests
         Assert.Equal(8, cluster.Running.Single().Restarts);
         cluster.Update(spec => spec with { Task = spec.Task with { ForceUpdate = 1 } });
         cluster.CatchUp();
-        while (watch.Commits.TryRead(out var commit))
+        while (watch.TryRead() is { } commit)
         {
             statistics.Count(commit);
         }

@@ -80,7 +80,7 @@ public sealed class ServiceTracesTests : IDisposable
 
     private List<TraceSpan> Spans()
     {
-        while (_watch.Commits.TryRead(out var commit))
+        while (_watch.TryRead() is { } commit)
         {
             _traces.Observe(commit);
         }
