@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
 using Swarm.Lab;
 using LabApi = Swarm.Lab.Lab;
 
@@ -12,9 +13,49 @@ public sealed class LibraryPackageTests : IAsyncLifetime
 {
     private const string Version = "1.2.3.4";
 
+    private const string LastRelease = "ca1d4e23";
+
+    /// <summary>Gives a block of the manual what its page assumes: namespaces, a lab with the service db, and a way to end.</summary>
+    private const string BlockContext = """
+        global using Swarm.Chaos.OwnTests;
+        global using Swarm.Chaos.Running;
+        global using Swarm.Chaos.Scenarios;
+        global using Swarm.Lab;
+
+        public abstract class Block(TemporaryLabFixture fixture) : Xunit.IClassFixture<TemporaryLabFixture>
+        {
+            protected Lab lab => fixture.Lab;
+
+            protected abstract Task RunAsync(CancellationToken cancellation);
+
+            [Xunit.Fact]
+            public async Task Runs()
+            {
+                Environment.CurrentDirectory = "/usr/local/bin";
+                Environment.SetEnvironmentVariable("DOCKER_HOST", lab.Paths("m1").DockerHost);
+                await lab.DeployAsync("compose.yaml");
+                using var following = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+                try { await RunAsync(following.Token); }
+                catch (OperationCanceledException) when (following.IsCancellationRequested) { }
+                finally { Environment.CurrentDirectory = AppContext.BaseDirectory; }
+            }
+        }
+        """;
+
+    private static readonly string[] PagesWithBlocks =
+    [
+        "src/Swarm.Client/README.md",
+        "src/Swarm.Lab/README.md",
+        "chaos/Swarm.Chaos/README.md",
+        "docs/reference/chaos-tests.md",
+        "docs/reference/chaos.md",
+    ];
+
     private static readonly string[] LabsOfExamples = ["page-tests"];
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("swarm-e2e-packages-");
+
+    private string Example => $"{_folder.FullName}/examples/xunit";
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
@@ -33,6 +74,44 @@ public sealed class LibraryPackageTests : IAsyncLifetime
     [Fact]
     public async Task Examples_of_client_lab_and_chaos_pass_with_the_packages()
     {
+        await RunAsync("cp", "--recursive", $"{Repository()}/chaos/examples", _folder.FullName);
+
+        Assert.Contains("succeeded: 4\n", await RunAsync("dotnet", await BuildExampleAsync(), "--ansi", "off"));
+    }
+
+    [Fact]
+    [Trait(Needs.Name, Needs.Night)]
+    public async Task Examples_of_the_last_release_pass_unchanged()
+    {
+        var archive = $"git -C {Repository()} archive {LastRelease} chaos/examples | tar -xC {_folder.FullName} --strip-components=1";
+        await RunAsync("sh", "-ec", archive);
+        var pages = await RunAsync("git", ["-C", Repository(), "show", .. PagesWithBlocks.Select(page => $"{LastRelease}:{page}")]);
+        var blocks = Regex.Matches(pages, @"```csharp\n((?:using [\w.]+;\n)*)(.*?)```", RegexOptions.Singleline);
+        File.WriteAllText($"{Example}/Block.cs", BlockContext);
+        foreach (var (number, block) in blocks.Index())
+        {
+            var test = $$"""
+                {{block.Groups[1]}}
+                public sealed class Block{{number}}(TemporaryLabFixture fixture) : Block(fixture)
+                {
+                    protected override async System.Threading.Tasks.Task RunAsync(CancellationToken cancellation) { {{block.Groups[2]}} }
+                }
+                """;
+            File.WriteAllText($"{Example}/Block{number}.cs", test);
+        }
+
+        // The blocks name /usr/local/bin/swarm and let their labs pull images, so they get a directory and a network of their own.
+        var script = $"""
+            mount -t tmpfs tmpfs /usr/local/bin; ln -s "$SWARM_BINARY" /usr/local/bin/swarm; ip link set lo up
+            for file in chaos.yaml compose.yaml; do sed s/web/db/ {Example}/../two-replicas/$file >/usr/local/bin/$file; done
+            exec dotnet {await BuildExampleAsync()} --ansi off
+            """;
+        Assert.Contains("succeeded: 10\n", await RunAsync("unshare", "--mount", "--net", "sh", "-ec", script));
+    }
+
+    /// <summary>Packs the libraries, builds the example with them, and returns its assembly.</summary>
+    private async Task<string> BuildExampleAsync()
+    {
         var (root, feed) = (Repository(), Path.Combine(_folder.FullName, "feed"));
         await RunAsync(
             "dotnet",
@@ -47,22 +126,20 @@ public sealed class LibraryPackageTests : IAsyncLifetime
         ZipFile.ExtractToDirectory($"{feed}/Swarm.Client.{Version}.nupkg", $"{_folder.FullName}/client");
         Assert.Contains($"\"Swarm.Contracts\" version=\"[{Version}]\"", File.ReadAllText($"{_folder.FullName}/client/Swarm.Client.nuspec"));
         Assert.Contains("<summary>", File.ReadAllText($"{_folder.FullName}/client/lib/net10.0/Swarm.Client.xml"));
-        await RunAsync("cp", "--recursive", $"{root}/chaos/examples", _folder.FullName);
 
         // Other packages come from this machine's cache, which must not keep those of the test.
         var cache = (await RunAsync("dotnet", "nuget", "locals", "global-packages", "--list")).Split(": ")[^1];
-        var example = $"{_folder.FullName}/examples/xunit";
         await RunAsync(
             "dotnet",
             "build",
-            example,
+            Example,
             "--disable-build-servers",
             $"-p:RestoreAdditionalProjectSources={feed}",
             $"-p:RestorePackagesPath={_folder.FullName}/packages",
             $"-p:RestoreAdditionalProjectFallbackFolders={cache}",
             "-p:NuGetAudit=false"
         );
-        Assert.Contains("succeeded: 4\n", await RunAsync("dotnet", $"{example}/bin/Debug/net10.0/PageTests.dll", "--ansi", "off"));
+        return $"{Example}/bin/Debug/net10.0/PageTests.dll";
     }
 
     private static async Task<string> RunAsync(string program, params string[] arguments)
