@@ -32,7 +32,7 @@ public interface INodeNetworks
     /// The networks whose last attempt failed, with the reason, by network id. One that its containers still use after a restart of the
     /// daemon is also in <see cref="Tables"/>.
     /// </summary>
-    ImmutableDictionary<string, string> Failed => Unsupported;
+    ImmutableDictionary<string, string> Failed { get; }
 
     /// <summary>
     /// Returns the differences between the network's table and the state of the kernel and names, one line each.

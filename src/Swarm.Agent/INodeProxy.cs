@@ -16,14 +16,14 @@ public interface INodeProxy
     Task DrainAsync(CancellationToken cancellation);
 
     /// <summary>Follows the networks that were just applied, and so ends the requests to tasks that are gone. Must be fast.</summary>
-    void FollowNetworks() { }
+    void FollowNetworks();
 
     /// <summary>The tasks that no longer serve, but still have requests.</summary>
-    ImmutableArray<string> BusyTasks => [];
+    ImmutableArray<string> BusyTasks { get; }
 
     /// <inheritdoc cref="NodeStatus.HasLeftFront"/>
-    bool HasLeftFront => false;
+    bool HasLeftFront { get; }
 
     /// <summary>Returns the hosts that have had a visitor and no valid certificate since the last call.</summary>
-    ImmutableArray<string> TakeUncertifiedHosts() => [];
+    ImmutableArray<string> TakeUncertifiedHosts();
 }

@@ -12,15 +12,15 @@ public interface ITaskExecutor
     Task<NodeDescription> DescribeAsync(CancellationToken cancellation);
 
     /// <summary>Returns why the node lacks the data of a volume that the task has to itself, or <c>null</c> if it lacks none.</summary>
-    string? MissingDataOf(SwarmTask task) => null;
+    string? MissingDataOf(SwarmTask task);
 
     /// <summary>Returns whether the task needs an image that the node does not have.</summary>
-    bool LacksImageOf(SwarmTask task) => false;
+    bool LacksImageOf(SwarmTask task);
 
     /// <summary>Pulls the task's image, if the node still lacks it.</summary>
     /// <param name="received">Gets the number of bytes so far, on any thread.</param>
     /// <exception cref="TaskRejectedException">The image is not available.</exception>
-    Task PullAsync(SwarmTask task, Action<long> received, CancellationToken cancellation) => Task.CompletedTask;
+    Task PullAsync(SwarmTask task, Action<long> received, CancellationToken cancellation);
 
     /// <summary>
     /// Creates the container, after a pull if the image is missing. <paramref name="progress"/> receives descriptions of the current
@@ -41,7 +41,7 @@ public interface ITaskExecutor
     /// <summary>
     /// Returns the host-mode ports of the task's running container, including the numbers of those chosen by the node.
     /// </summary>
-    ImmutableArray<PortConfig> PortsOf(SwarmTask task) => task.Status.HostPorts;
+    ImmutableArray<PortConfig> PortsOf(SwarmTask task);
 
     /// <summary>
     /// Completes when the started container is healthy, when it has no health check, or when it has exited
@@ -54,8 +54,7 @@ public interface ITaskExecutor
 
     /// <summary>Like the other overload, but a container that began with empty data may be unhealthy for a while.</summary>
     /// <param name="spared">Is called with the reason when it is.</param>
-    Task BecomeHealthyAsync(SwarmTask task, Action<string> spared, CancellationToken cancellation) =>
-        BecomeHealthyAsync(task, cancellation);
+    Task BecomeHealthyAsync(SwarmTask task, Action<string> spared, CancellationToken cancellation);
 
     /// <summary>
     /// Completes when the container has exited, immediately if it already has. Also completes when it has become unhealthy. The result
@@ -71,13 +70,13 @@ public interface ITaskExecutor
     Task<ContainerStatus?> StopAsync(SwarmTask task, CancellationToken cancellation);
 
     /// <summary>Returns the last lines of a container that has ended, or of its health check if that has failed.</summary>
-    Task<string> LastOutputAsync(SwarmTask task, CancellationToken cancellation) => Task.FromResult("");
+    Task<string> LastOutputAsync(SwarmTask task, CancellationToken cancellation);
 
     /// <summary>Removes a container that has ended, so that the next preparation of its task creates a new one.</summary>
-    Task DiscardAsync(string taskId, CancellationToken cancellation) => RemoveAsync(taskId, cancellation);
+    Task DiscardAsync(string taskId, CancellationToken cancellation);
 
     /// <summary>Takes a running container out of the cluster's networks.</summary>
-    Task DisconnectAsync(SwarmTask task, CancellationToken cancellation) => Task.CompletedTask;
+    Task DisconnectAsync(SwarmTask task, CancellationToken cancellation);
 
     /// <summary>Removes what is left of a stopped task: container, anonymous volumes and files.</summary>
     Task RemoveAsync(string taskId, CancellationToken cancellation);

@@ -18,13 +18,13 @@ public interface INodeLifecycle
     NodeTaskAccess? Tasks { get; }
 
     /// <summary>Checks the tags of services, or <c>null</c> if this node is not a manager.</summary>
-    ImageFollower? Follower => null;
+    ImageFollower? Follower { get; }
 
     /// <summary>The port of this manager's registry; <c>null</c> if the node serves none.</summary>
-    ServedPort? RegistryPort => null;
+    ServedPort? RegistryPort { get; }
 
     /// <summary>The port of this manager's web page; <c>null</c> if the node serves none.</summary>
-    ServedPort? UiPort => null;
+    ServedPort? UiPort { get; }
 
     /// <summary>Creates a cluster with this node as its first manager. Returns the node id.</summary>
     /// <exception cref="Swarm.Engine.EngineException">503: the node is already part of a swarm. 400: an address is invalid.
@@ -33,15 +33,14 @@ public interface INodeLifecycle
 
     /// <summary>Asks the other nodes what speaks against a recovery from this one. Changes nothing.</summary>
     /// <exception cref="Swarm.Engine.EngineException">503: this node is locked, or was no manager.</exception>
-    internal Task<Wire.RecoveryReport> InquireAsync(CancellationToken cancellation) =>
-        throw new Engine.EngineException(501, "this node cannot ask other managers");
+    internal Task<Wire.RecoveryReport> InquireAsync(CancellationToken cancellation);
 
     Task JoinAsync(SwarmJoin request, CancellationToken cancellation);
 
     Task LeaveAsync(bool force, CancellationToken cancellation);
 
     /// <summary>Lets the moves of volumes away from this node finish, unless forced. Returns warnings about the data that stays.</summary>
-    Task<IReadOnlyList<string>> PrepareLeaveAsync(bool force, CancellationToken cancellation) => Task.FromResult<IReadOnlyList<string>>([]);
+    Task<IReadOnlyList<string>> PrepareLeaveAsync(bool force, CancellationToken cancellation);
 
     /// <summary>
     /// Transfers the leadership to the manager with the given node id, or to any other manager if the id is empty. Returns

@@ -43,7 +43,7 @@ public interface IObjectStore
     Task<IReadOnlyList<ConsensusMember>> MembersAsync(CancellationToken cancellation);
 
     /// <summary>Why this manager cannot lead, such as a full disk, or <c>null</c> if no reason is known.</summary>
-    string? Fault => null;
+    string? Fault { get; }
 
     /// <summary>Delivers every commit applied after <see cref="StoreWatch.Start"/> exactly once and in order.</summary>
     StoreWatch Watch();

@@ -58,4 +58,6 @@ public sealed class MemoryStore(TimeProvider time) : IObjectStore
         yield return Leadership;
         await Task.Delay(Timeout.InfiniteTimeSpan, time, cancellation);
     }
+
+    public string? Fault => null;
 }

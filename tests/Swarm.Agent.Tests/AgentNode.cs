@@ -139,5 +139,7 @@ internal sealed class AgentNode(string? folder = null) : IAsyncDisposable
 
         public Task<ImmutableArray<string>> GetDifferencesAsync(string networkId, CancellationToken cancellation) =>
             Task.FromResult(ImmutableArray<string>.Empty);
+
+        ImmutableDictionary<string, string> INodeNetworks.Failed => Unsupported;
     }
 }

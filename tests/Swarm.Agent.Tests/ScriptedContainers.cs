@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Swarm.Model;
 
 namespace Swarm.Agent.Tests;
@@ -225,6 +226,17 @@ internal sealed class ScriptedContainers : ITaskExecutor
             ]);
         }
     }
+
+    string? ITaskExecutor.MissingDataOf(SwarmTask task) => null;
+
+    ImmutableArray<PortConfig> ITaskExecutor.PortsOf(SwarmTask task) => task.Status.HostPorts;
+
+    Task ITaskExecutor.BecomeHealthyAsync(SwarmTask task, Action<string> spared, CancellationToken cancellation) =>
+        BecomeHealthyAsync(task, cancellation);
+
+    Task<string> ITaskExecutor.LastOutputAsync(SwarmTask task, CancellationToken cancellation) => Task.FromResult("");
+
+    Task ITaskExecutor.DisconnectAsync(SwarmTask task, CancellationToken cancellation) => Task.CompletedTask;
 
     private void Record(string what, string task)
     {

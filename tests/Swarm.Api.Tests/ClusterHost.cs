@@ -6,6 +6,7 @@ using Swarm.Api.Hosting;
 using Swarm.Api.Membership;
 using Swarm.Api.Networks;
 using Swarm.Engine;
+using Swarm.Engine.Runtime;
 using Swarm.Manager.Certificates;
 using Swarm.Manager.Control;
 using Swarm.Manager.Logs;
@@ -128,6 +129,12 @@ public sealed class ClusterHost : IAsyncDisposable
         public int Images => 4;
 
         public void Prepare() => Preparations++;
+
+        int ISystemInfo.EventListeners => 0;
+
+        Task<RuntimeVersion> ISystemInfo.RuntimeVersionAsync(CancellationToken cancellation) => Task.FromResult(new RuntimeVersion("", ""));
+
+        ConfiguredFacts ISystemInfo.Configured => new();
     }
 }
 
@@ -228,4 +235,13 @@ public sealed class FakeNode(MemoryStore store) : INodeLifecycle
         State = Inactive;
         return Task.CompletedTask;
     }
+
+    ServedPort? INodeLifecycle.RegistryPort => null;
+
+    ServedPort? INodeLifecycle.UiPort => null;
+
+    Task<Swarm.Api.Wire.RecoveryReport> INodeLifecycle.InquireAsync(CancellationToken cancellation) => throw new NotSupportedException();
+
+    Task<IReadOnlyList<string>> INodeLifecycle.PrepareLeaveAsync(bool force, CancellationToken cancellation) =>
+        Task.FromResult<IReadOnlyList<string>>([]);
 }

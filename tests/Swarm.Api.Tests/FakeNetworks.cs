@@ -59,6 +59,8 @@ internal sealed class FakeNetworks : INetworkCatalog
         return Task.CompletedTask;
     }
 
+    void INetworkCatalog.Pruned() { }
+
     private static NetworkResource Create(string name, string driver, char digit) =>
         new()
         {

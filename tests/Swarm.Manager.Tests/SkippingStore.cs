@@ -42,4 +42,6 @@ internal sealed class SkippingStore(MemoryStore inner) : IObjectStore
     public Task<IReadOnlyList<ConsensusMember>> MembersAsync(CancellationToken cancellation) => inner.MembersAsync(cancellation);
 
     public IAsyncEnumerable<Leadership> WatchLeadershipAsync(CancellationToken cancellation) => inner.WatchLeadershipAsync(cancellation);
+
+    string? IObjectStore.Fault => null;
 }

@@ -91,5 +91,11 @@ public sealed class VolumeCallTests : IAsyncLifetime, IVolumeHost
 
     Task INodeVolumes.ChangeAsync(CopyChange change, CancellationToken cancellation) => Task.CompletedTask;
 
+    Task<PassProgress> INodeVolumes.RefreshAsync(StandbyPass pass, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.FailedPrecondition, "this fake keeps no standby copies");
+
+    Task<bool> INodeVolumes.TryFillAsync(DataFill fill, Stream archive, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.FailedPrecondition, "this fake restores no local data");
+
     private NodeVolumesClient ClientOf(NodeRole role) => new(_cluster.Channels(_cluster.Node("caller", role)), _address, "w1");
 }

@@ -30,20 +30,20 @@ public interface ISystemInfo
     /// Speeds up a container start that may follow soon. Called on every ping, because `docker run` pings first. Does
     /// not block.
     /// </summary>
-    void Prepare() { }
+    void Prepare();
 
     ContainerCounts Containers { get; }
 
     int Images { get; }
 
     /// <summary>Number of clients that are currently subscribed to events.</summary>
-    int EventListeners => 0;
+    int EventListeners { get; }
 
     /// <summary>Returns the version of the default OCI runtime. Both strings are empty if it is unknown.</summary>
-    Task<RuntimeVersion> RuntimeVersionAsync(CancellationToken cancellation) => Task.FromResult(new RuntimeVersion("", ""));
+    Task<RuntimeVersion> RuntimeVersionAsync(CancellationToken cancellation);
 
     /// <summary>The displayed part of the configuration. A reload changes it.</summary>
-    ConfiguredFacts Configured => new();
+    ConfiguredFacts Configured { get; }
 }
 
 public readonly record struct ContainerCounts(int Running, int Paused, int Stopped);

@@ -20,5 +20,5 @@ public interface INetworkCatalog
     Task DisconnectAsync(string network, NetworkDisconnectRequest request, CancellationToken cancellation);
 
     /// <summary>Is told of the end of a prune, for its event.</summary>
-    void Pruned() { }
+    void Pruned();
 }

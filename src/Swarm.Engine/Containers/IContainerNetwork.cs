@@ -41,13 +41,13 @@ public interface IContainerNetwork
 
     /// <summary>Like <see cref="Find"/>, but also finds cluster networks that this node does not have yet.</summary>
     /// <exception cref="EngineException">No manager responds.</exception>
-    Task<NetworkIdentity?> FindAsync(string network, CancellationToken cancellation) => Task.FromResult(Find(network));
+    Task<NetworkIdentity?> FindAsync(string network, CancellationToken cancellation);
 
     /// <summary>The host's addresses on the default network, which `host-gateway` stands for.</summary>
     ImmutableArray<IPAddress> HostGateways { get; }
 
     /// <summary>The host's firewall that drops incoming connections by default, or `null`.</summary>
-    Model.NodeFirewall? Firewall => null;
+    Model.NodeFirewall? Firewall { get; }
 }
 
 /// <summary>The properties of a network that the engine needs.</summary>

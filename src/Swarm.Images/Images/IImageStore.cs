@@ -13,7 +13,7 @@ public interface IImageStore
 
     /// <summary>Finds an image. If the name has images for several platforms, it prefers the one for this platform.</summary>
     /// <param name="platform"><c>null</c> for this node's.</param>
-    Image? Find(string idOrReference, ImagePlatform? platform) => Find(idOrReference);
+    Image? Find(string idOrReference, ImagePlatform? platform);
 
     /// <summary>Pulls an image from its registry unless the local one is up to date.</summary>
     /// <param name="registryAuth">Docker's X-Registry-Auth value (base64url JSON), or <c>null</c>.</param>

@@ -7,7 +7,7 @@ public interface IImageUse
     IReadOnlyList<ImageUser> UsersOf(string imageId);
 
     /// <summary>Returns the ids of the images that no prune may delete, although they may have no container.</summary>
-    IEnumerable<string> Reserved() => [];
+    IEnumerable<string> Reserved();
 }
 
 /// <param name="Reference">The image reference from the container's creation: busybox:latest, or an id.</param>

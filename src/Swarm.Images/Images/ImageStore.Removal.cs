@@ -296,6 +296,8 @@ public sealed partial class ImageStore
             store._pins.Contains(Digest.Parse(imageId))
                 ? [new ImageUser("build in progress", Running: true, imageId)]
                 : use.UsersOf(imageId);
+
+        public IEnumerable<string> Reserved() => [];
     }
 
     private sealed class Pinned(ImageStore store, Digest id) : IDisposable

@@ -21,15 +21,13 @@ public interface INodeVolumes
     Task<PassProgress> PullAsync(VolumePull pull, CancellationToken cancellation);
 
     /// <summary>Like <see cref="PullAsync"/>, but a copy that is whole stays whole. Any other pass of these copies ends.</summary>
-    Task<PassProgress> RefreshAsync(StandbyPass pass, CancellationToken cancellation) =>
-        throw new RpcFault(RpcStatus.FailedPrecondition, "this node keeps no standby copies");
+    Task<PassProgress> RefreshAsync(StandbyPass pass, CancellationToken cancellation);
 
     /// <summary>Makes a whole incoming copy from a tar archive. An archive without bytes gives an empty copy.</summary>
     Task ImportAsync(VolumeImport import, Stream archive, CancellationToken cancellation);
 
     /// <summary>Fills a volume or a path from a tar archive. Returns false, and changes nothing, if it has files.</summary>
-    Task<bool> TryFillAsync(DataFill fill, Stream archive, CancellationToken cancellation) =>
-        throw new RpcFault(RpcStatus.FailedPrecondition, "this node restores no local data");
+    Task<bool> TryFillAsync(DataFill fill, Stream archive, CancellationToken cancellation);
 
     /// <summary>Writes a volume or a path as a tar archive. One that does not exist is <see cref="RpcStatus.NotFound"/>.</summary>
     Task ExportAsync(VolumeExport export, Stream archive, CancellationToken cancellation);

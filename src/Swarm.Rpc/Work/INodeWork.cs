@@ -24,30 +24,22 @@ public interface INodeWork
     IAsyncEnumerable<ExecOutput> ExecAsync(NodeIdentity caller, IAsyncEnumerable<ExecInput> input, CancellationToken cancellation);
 
     /// <summary>Describes, reads or writes files in a task's container.</summary>
-    IAsyncEnumerable<ArchiveOutput> ArchiveAsync(
-        NodeIdentity caller,
-        IAsyncEnumerable<ArchiveInput> input,
-        CancellationToken cancellation
-    ) => throw new RpcFault(RpcStatus.FailedPrecondition, "this node does not copy the files of tasks");
+    IAsyncEnumerable<ArchiveOutput> ArchiveAsync(NodeIdentity caller, IAsyncEnumerable<ArchiveInput> input, CancellationToken cancellation);
 
     /// <summary>Returns the state of each requested network on this node, in the order of the request.</summary>
     IAsyncEnumerable<NetworkState> NetworksAsync(NodeIdentity caller, NetworkStateRequest request, CancellationToken cancellation);
 
     /// <summary>Checks this node's machine and its connections to other nodes.</summary>
-    Task<CheckupResponse> CheckupAsync(NodeIdentity caller, CheckupRequest request, CancellationToken cancellation) =>
-        throw new RpcFault(RpcStatus.FailedPrecondition, "this node cannot check its machine");
+    Task<CheckupResponse> CheckupAsync(NodeIdentity caller, CheckupRequest request, CancellationToken cancellation);
 
     /// <summary>Tries the encrypted data path.</summary>
-    Task<EncryptionTrialResponse> TryEncryptionAsync(NodeIdentity caller, EncryptionTrialRequest request, CancellationToken cancellation) =>
-        throw new RpcFault(RpcStatus.FailedPrecondition, "this node has no networks");
+    Task<EncryptionTrialResponse> TryEncryptionAsync(NodeIdentity caller, EncryptionTrialRequest request, CancellationToken cancellation);
 
     /// <summary>Returns records of this node's audit trail.</summary>
-    Task<AuditResponse> AuditAsync(NodeIdentity caller, AuditQuery query, CancellationToken cancellation) =>
-        throw new RpcFault(RpcStatus.FailedPrecondition, "this node has no audit trail");
+    Task<AuditResponse> AuditAsync(NodeIdentity caller, AuditQuery query, CancellationToken cancellation);
 
     /// <summary>Returns what this node does with floating addresses.</summary>
-    Task<FloatingResponse> FloatingAsync(NodeIdentity caller, FloatingRequest request, CancellationToken cancellation) =>
-        throw new RpcFault(RpcStatus.FailedPrecondition, "this node cannot hold floating addresses");
+    Task<FloatingResponse> FloatingAsync(NodeIdentity caller, FloatingRequest request, CancellationToken cancellation);
 
     /// <summary>Finds an image on this node. Other nodes can load it from here.</summary>
     Task<FindImageResponse> FindImageAsync(NodeIdentity caller, FindImageRequest request, CancellationToken cancellation);
@@ -56,8 +48,7 @@ public interface INodeWork
     Task<PruneNodeResponse> PruneAsync(NodeIdentity caller, PruneNodeRequest request, CancellationToken cancellation);
 
     /// <summary>Says which sources of mounts this node has.</summary>
-    Task<MountSources> PathsAsync(NodeIdentity caller, MountSourcesRequest request, CancellationToken cancellation) =>
-        throw new RpcFault(RpcStatus.Unavailable, "this node does not describe its paths");
+    Task<MountSources> PathsAsync(NodeIdentity caller, MountSourcesRequest request, CancellationToken cancellation);
 
     /// <summary>Returns the processor time and memory of this node and its tasks, and the requests that its proxy has answered.</summary>
     Task<NodeLoad> LoadAsync(NodeIdentity caller, NodeLoadRequest request, CancellationToken cancellation);
@@ -87,7 +78,7 @@ public interface INodeWorkClient
         string nodeId,
         IAsyncEnumerable<ArchiveInput> input,
         CancellationToken cancellation
-    ) => throw new RpcFault(RpcStatus.FailedPrecondition, "this client does not copy the files of tasks");
+    );
 
     /// <inheritdoc cref="INodeWork.NetworksAsync"/>
     IAsyncEnumerable<NetworkState> NetworksAsync(
@@ -98,8 +89,7 @@ public interface INodeWorkClient
     );
 
     /// <inheritdoc cref="INodeWork.CheckupAsync"/>
-    Task<CheckupResponse> CheckupAsync(string address, string nodeId, CheckupRequest request, CancellationToken cancellation) =>
-        throw new RpcFault(RpcStatus.FailedPrecondition, "this client cannot ask nodes to check their machines");
+    Task<CheckupResponse> CheckupAsync(string address, string nodeId, CheckupRequest request, CancellationToken cancellation);
 
     /// <inheritdoc cref="INodeWork.TryEncryptionAsync"/>
     Task<EncryptionTrialResponse> TryEncryptionAsync(
@@ -107,18 +97,16 @@ public interface INodeWorkClient
         string nodeId,
         EncryptionTrialRequest request,
         CancellationToken cancellation
-    ) => throw new RpcFault(RpcStatus.FailedPrecondition, "this client cannot ask nodes to try encryption");
+    );
 
     /// <summary>Asks a manager that answers no call whether it waits for its unlock key. The answer is not authenticated.</summary>
-    Task<bool> IsLockedAsync(string address, string nodeId, CancellationToken cancellation) => Task.FromResult(false);
+    Task<bool> IsLockedAsync(string address, string nodeId, CancellationToken cancellation);
 
     /// <inheritdoc cref="INodeWork.AuditAsync"/>
-    Task<AuditResponse> AuditAsync(string address, string nodeId, AuditQuery query, CancellationToken cancellation) =>
-        throw new RpcFault(RpcStatus.FailedPrecondition, "this client cannot read the audit trails of nodes");
+    Task<AuditResponse> AuditAsync(string address, string nodeId, AuditQuery query, CancellationToken cancellation);
 
     /// <inheritdoc cref="INodeWork.FloatingAsync"/>
-    Task<FloatingResponse> FloatingAsync(string address, string nodeId, FloatingRequest request, CancellationToken cancellation) =>
-        throw new RpcFault(RpcStatus.FailedPrecondition, "this client cannot ask nodes about floating addresses");
+    Task<FloatingResponse> FloatingAsync(string address, string nodeId, FloatingRequest request, CancellationToken cancellation);
 
     /// <inheritdoc cref="INodeWork.FindImageAsync"/>
     Task<FindImageResponse> FindImageAsync(string address, string nodeId, FindImageRequest request, CancellationToken cancellation);
@@ -127,8 +115,7 @@ public interface INodeWorkClient
     Task<PruneNodeResponse> PruneAsync(string address, string nodeId, PruneNodeRequest request, CancellationToken cancellation);
 
     /// <inheritdoc cref="INodeWork.PathsAsync"/>
-    Task<MountSources> PathsAsync(string address, string nodeId, MountSourcesRequest request, CancellationToken cancellation) =>
-        throw new RpcFault(RpcStatus.Unavailable, "this client does not ask for paths");
+    Task<MountSources> PathsAsync(string address, string nodeId, MountSourcesRequest request, CancellationToken cancellation);
 
     /// <inheritdoc cref="INodeWork.LoadAsync"/>
     Task<NodeLoad> LoadAsync(string address, string nodeId, NodeLoadRequest request, CancellationToken cancellation);

@@ -62,20 +62,20 @@ public interface IConsensus : IPeerHandler, IAsyncDisposable
     IReadOnlyList<ConsensusMember> Members { get; }
 
     /// <summary>Why this node cannot lead, or <c>null</c> if no reason is known.</summary>
-    string? Fault => null;
+    string? Fault { get; }
 
     /// <summary>Why this node's last snapshot failed, or <c>null</c> if it did not. The log grows until one succeeds.</summary>
-    string? SnapshotFault => null;
+    string? SnapshotFault { get; }
 
     /// <summary>Measured round trip to the farthest member, or zero if unknown.</summary>
-    TimeSpan RoundTrip => TimeSpan.Zero;
+    TimeSpan RoundTrip { get; }
 
     /// <summary>Returns the timeout for a call that may have to wait for an election.</summary>
     /// <param name="near">Timeout for managers close to each other.</param>
     TimeSpan WithElection(TimeSpan near) => near + (ElectionRoundTrips * RoundTrip);
 
     /// <summary>Whether a majority of the members, this node included, is known to have responded in the last seconds.</summary>
-    internal bool HearsMajority => false;
+    internal bool HearsMajority { get; }
 
     /// <summary>Maximum entry size in bytes.</summary>
     int MaxEntrySize { get; }

@@ -201,5 +201,24 @@ internal sealed class TableNode : ITaskExecutor, INodeNetworks, IDispatcherClien
 
     private NodeIdentity Identity => new(_id, NodeRole.Worker, "cluster");
 
+    ImmutableDictionary<string, string> INodeNetworks.Failed => Unsupported;
+
+    string? ITaskExecutor.MissingDataOf(SwarmTask task) => null;
+
+    bool ITaskExecutor.LacksImageOf(SwarmTask task) => false;
+
+    Task ITaskExecutor.PullAsync(SwarmTask task, Action<long> received, CancellationToken cancellation) => Task.CompletedTask;
+
+    ImmutableArray<PortConfig> ITaskExecutor.PortsOf(SwarmTask task) => task.Status.HostPorts;
+
+    Task ITaskExecutor.BecomeHealthyAsync(SwarmTask task, Action<string> spared, CancellationToken cancellation) =>
+        BecomeHealthyAsync(task, cancellation);
+
+    Task<string> ITaskExecutor.LastOutputAsync(SwarmTask task, CancellationToken cancellation) => Task.FromResult("");
+
+    Task ITaskExecutor.DiscardAsync(string taskId, CancellationToken cancellation) => RemoveAsync(taskId, cancellation);
+
+    Task ITaskExecutor.DisconnectAsync(SwarmTask task, CancellationToken cancellation) => Task.CompletedTask;
+
     private static string AddressOf(string id) => "192.0.2." + id["node".Length..];
 }

@@ -36,4 +36,6 @@ internal sealed class TimedStore : IObjectStore
     public StoreWatch Watch() => _store.Watch();
 
     public IAsyncEnumerable<Leadership> WatchLeadershipAsync(CancellationToken cancellation) => _store.WatchLeadershipAsync(cancellation);
+
+    string? IObjectStore.Fault => null;
 }

@@ -172,6 +172,8 @@ public sealed class EngineFixture : IAsyncDisposable
             Action<PullProgress>? progress,
             CancellationToken cancellation
         ) => throw EngineException.NotFound("no registry here");
+
+        Image? IImageStore.Find(string idOrReference, ImagePlatform? platform) => Find(idOrReference);
     }
 
     private sealed class NoNetwork : IContainerNetwork
@@ -197,6 +199,11 @@ public sealed class EngineFixture : IAsyncDisposable
         public NetworkIdentity? Find(string network) => null;
 
         public ImmutableArray<IPAddress> HostGateways => [];
+
+        Task<NetworkIdentity?> IContainerNetwork.FindAsync(string network, CancellationToken cancellation) =>
+            Task.FromResult(Find(network));
+
+        Swarm.Model.NodeFirewall? IContainerNetwork.Firewall => null;
     }
 
     private sealed class PlainRoots(string folder, Action mounted) : IRootfsStore

@@ -344,5 +344,10 @@ public sealed class NetworkSettingsTests
             IReadOnlyDictionary<string, ImmutableArray<string>> names,
             CancellationToken cancellation
         ) => throw new NotSupportedException();
+
+        Task<NetworkIdentity?> IContainerNetwork.FindAsync(string network, CancellationToken cancellation) =>
+            Task.FromResult(Find(network));
+
+        Swarm.Model.NodeFirewall? IContainerNetwork.Firewall => null;
     }
 }

@@ -64,4 +64,6 @@ internal sealed class ImageFixture : IDisposable, IImageUse
         Local.Rootfs.Remove("c");
         Folder.Dispose();
     }
+
+    IEnumerable<string> IImageUse.Reserved() => [];
 }

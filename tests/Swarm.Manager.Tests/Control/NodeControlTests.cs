@@ -142,6 +142,8 @@ public sealed class NodeControlTests
 
         public IAsyncEnumerable<Leadership> WatchLeadershipAsync(CancellationToken cancellation) =>
             inner.WatchLeadershipAsync(cancellation);
+
+        string? IObjectStore.Fault => null;
     }
 
     /// <summary>Delays the first reader until a second one has read the same view, so that both decide on it.</summary>
@@ -175,5 +177,7 @@ public sealed class NodeControlTests
 
         public IAsyncEnumerable<Leadership> WatchLeadershipAsync(CancellationToken cancellation) =>
             inner.WatchLeadershipAsync(cancellation);
+
+        string? IObjectStore.Fault => null;
     }
 }

@@ -36,4 +36,6 @@ internal sealed class ScriptedStore(MemoryStore inner) : IObjectStore
     public StoreWatch Watch() => inner.Watch();
 
     public IAsyncEnumerable<Leadership> WatchLeadershipAsync(CancellationToken cancellation) => inner.WatchLeadershipAsync(cancellation);
+
+    string? IObjectStore.Fault => null;
 }

@@ -131,5 +131,45 @@ public sealed class NetworkCheckTests : INodeWorkClient
         CancellationToken cancellation
     ) => throw new NotSupportedException();
 
+    IAsyncEnumerable<ArchiveOutput> INodeWorkClient.ArchiveAsync(
+        string address,
+        string nodeId,
+        IAsyncEnumerable<ArchiveInput> input,
+        CancellationToken cancellation
+    ) => throw new RpcFault(RpcStatus.FailedPrecondition, "this fake does not copy the files of tasks");
+
+    Task<CheckupResponse> INodeWorkClient.CheckupAsync(
+        string address,
+        string nodeId,
+        CheckupRequest request,
+        CancellationToken cancellation
+    ) => throw new RpcFault(RpcStatus.FailedPrecondition, "this fake cannot ask nodes to check their machines");
+
+    Task<EncryptionTrialResponse> INodeWorkClient.TryEncryptionAsync(
+        string address,
+        string nodeId,
+        EncryptionTrialRequest request,
+        CancellationToken cancellation
+    ) => throw new RpcFault(RpcStatus.FailedPrecondition, "this fake cannot ask nodes to try encryption");
+
+    Task<bool> INodeWorkClient.IsLockedAsync(string address, string nodeId, CancellationToken cancellation) => Task.FromResult(false);
+
+    Task<AuditResponse> INodeWorkClient.AuditAsync(string address, string nodeId, AuditQuery query, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.FailedPrecondition, "this fake cannot read the audit trails of nodes");
+
+    Task<FloatingResponse> INodeWorkClient.FloatingAsync(
+        string address,
+        string nodeId,
+        FloatingRequest request,
+        CancellationToken cancellation
+    ) => throw new RpcFault(RpcStatus.FailedPrecondition, "this fake cannot ask nodes about floating addresses");
+
+    Task<MountSources> INodeWorkClient.PathsAsync(
+        string address,
+        string nodeId,
+        MountSourcesRequest request,
+        CancellationToken cancellation
+    ) => throw new RpcFault(RpcStatus.Unavailable, "this fake does not ask for paths");
+
     private Task<IReadOnlyList<NodeNetworkCheck>> RunAsync(string network) => new NetworkCheck(_store, this).RunAsync(network, None);
 }

@@ -132,5 +132,7 @@ public sealed class SessionTests
 
         public IAsyncEnumerable<Leadership> WatchLeadershipAsync(CancellationToken cancellation) =>
             inner.WatchLeadershipAsync(cancellation);
+
+        string? IObjectStore.Fault => null;
     }
 }

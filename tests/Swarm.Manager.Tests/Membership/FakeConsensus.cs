@@ -83,6 +83,14 @@ internal sealed class FakeConsensus(params string[] voters) : IConsensus
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
+    string? IConsensus.Fault => null;
+
+    string? IConsensus.SnapshotFault => null;
+
+    TimeSpan IConsensus.RoundTrip => TimeSpan.Zero;
+
+    bool IConsensus.HearsMajority => false;
+
     private async Task AssertNotConcurrentAsync()
     {
         Assert.Equal(0, RunningChanges);

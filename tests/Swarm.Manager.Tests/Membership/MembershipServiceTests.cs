@@ -282,6 +282,8 @@ public sealed class MembershipServiceTests
 
         public IAsyncEnumerable<Leadership> WatchLeadershipAsync(CancellationToken cancellation) =>
             inner.WatchLeadershipAsync(cancellation);
+
+        string? IObjectStore.Fault => null;
     }
 
     /// <summary>Delays of seconds elapse immediately, delays of minutes never.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Swarm.Agent;
 using Swarm.Model;
 
@@ -251,6 +252,21 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
         _containers.Values.Where(container => container.IsRunning).Select(container => container.Task);
 
     private Machine Machine => world.Machines.Single(machine => machine.Id == nodeId);
+
+    bool ITaskExecutor.LacksImageOf(SwarmTask task) => false;
+
+    Task ITaskExecutor.PullAsync(SwarmTask task, Action<long> received, CancellationToken cancellation) => Task.CompletedTask;
+
+    ImmutableArray<PortConfig> ITaskExecutor.PortsOf(SwarmTask task) => task.Status.HostPorts;
+
+    Task ITaskExecutor.BecomeHealthyAsync(SwarmTask task, Action<string> spared, CancellationToken cancellation) =>
+        BecomeHealthyAsync(task, cancellation);
+
+    Task<string> ITaskExecutor.LastOutputAsync(SwarmTask task, CancellationToken cancellation) => Task.FromResult("");
+
+    Task ITaskExecutor.DiscardAsync(string taskId, CancellationToken cancellation) => RemoveAsync(taskId, cancellation);
+
+    Task ITaskExecutor.DisconnectAsync(SwarmTask task, CancellationToken cancellation) => Task.CompletedTask;
 
     private bool IsHealthy(Container container) =>
         Images.NameOf(container.Task.Spec) switch

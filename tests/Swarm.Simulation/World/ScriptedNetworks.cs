@@ -31,4 +31,6 @@ public sealed class ScriptedNetworks(SimulatedCluster world) : INodeNetworks
 
         Tables = tables;
     }
+
+    ImmutableDictionary<string, string> INodeNetworks.Failed => Unsupported;
 }

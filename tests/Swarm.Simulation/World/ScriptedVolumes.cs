@@ -136,6 +136,9 @@ public sealed class ScriptedVolumes(SimulatedCluster world, Machine machine) : I
 
     public Task ChangeAsync(CopyChange change, CancellationToken cancellation) => CallAsync(() => Change(change), cancellation);
 
+    Task<bool> INodeVolumes.TryFillAsync(DataFill fill, Stream archive, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.FailedPrecondition, "this fake restores no local data");
+
     private bool Lacks(string name, string copyId) => copyId.Length > 0 && Live(name)?.Id != copyId;
 
     private CopyList List(CopyQuery query) =>

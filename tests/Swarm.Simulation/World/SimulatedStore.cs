@@ -49,6 +49,8 @@ public sealed class SimulatedStore(MemoryStore shared, SimulatedCluster world, i
         }
     }
 
+    string? IObjectStore.Fault => null;
+
     /// <summary>A deposed leader has decided on its old view, and passes the commit to the new leader before its loops stop.</summary>
     private async Task<CommitResult> ForwardLateAsync(StoreTransaction transaction)
     {

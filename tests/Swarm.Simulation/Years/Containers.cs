@@ -98,6 +98,49 @@ internal sealed class Containers(string hostname) : ITaskExecutor, INodeNetworks
 
     public Task<NodeLoad> LoadAsync(NodeIdentity caller, NodeLoadRequest request, CancellationToken cancellation) => throw NotSupported();
 
+    ImmutableDictionary<string, string> INodeNetworks.Failed => Unsupported;
+
+    string? ITaskExecutor.MissingDataOf(SwarmTask task) => null;
+
+    bool ITaskExecutor.LacksImageOf(SwarmTask task) => false;
+
+    Task ITaskExecutor.PullAsync(SwarmTask task, Action<long> received, CancellationToken cancellation) => Task.CompletedTask;
+
+    ImmutableArray<PortConfig> ITaskExecutor.PortsOf(SwarmTask task) => task.Status.HostPorts;
+
+    Task ITaskExecutor.BecomeHealthyAsync(SwarmTask task, Action<string> spared, CancellationToken cancellation) =>
+        BecomeHealthyAsync(task, cancellation);
+
+    Task<string> ITaskExecutor.LastOutputAsync(SwarmTask task, CancellationToken cancellation) => Task.FromResult("");
+
+    Task ITaskExecutor.DiscardAsync(string taskId, CancellationToken cancellation) => RemoveAsync(taskId, cancellation);
+
+    Task ITaskExecutor.DisconnectAsync(SwarmTask task, CancellationToken cancellation) => Task.CompletedTask;
+
+    IAsyncEnumerable<ArchiveOutput> INodeWork.ArchiveAsync(
+        NodeIdentity caller,
+        IAsyncEnumerable<ArchiveInput> input,
+        CancellationToken cancellation
+    ) => throw new RpcFault(RpcStatus.FailedPrecondition, "this fake does not copy the files of tasks");
+
+    Task<CheckupResponse> INodeWork.CheckupAsync(NodeIdentity caller, CheckupRequest request, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.FailedPrecondition, "this fake cannot check its machine");
+
+    Task<EncryptionTrialResponse> INodeWork.TryEncryptionAsync(
+        NodeIdentity caller,
+        EncryptionTrialRequest request,
+        CancellationToken cancellation
+    ) => throw new RpcFault(RpcStatus.FailedPrecondition, "this fake has no networks");
+
+    Task<AuditResponse> INodeWork.AuditAsync(NodeIdentity caller, AuditQuery query, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.FailedPrecondition, "this fake has no audit trail");
+
+    Task<FloatingResponse> INodeWork.FloatingAsync(NodeIdentity caller, FloatingRequest request, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.FailedPrecondition, "this fake cannot hold floating addresses");
+
+    Task<MountSources> INodeWork.PathsAsync(NodeIdentity caller, MountSourcesRequest request, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.Unavailable, "this fake does not describe its paths");
+
     private static ContainerStatus StatusOf(string taskId, int exitCode) => new() { ContainerId = "c-" + taskId, ExitCode = exitCode };
 
     private static RpcFault NotSupported() => new(RpcStatus.NotFound, "simulated containers do not support logs or exec");

@@ -131,6 +131,14 @@ internal sealed class MemoryConsensus(MemoryCluster cluster, string nodeId, IRep
         Pending.Clear();
     }
 
+    string? IConsensus.Fault => null;
+
+    string? IConsensus.SnapshotFault => null;
+
+    TimeSpan IConsensus.RoundTrip => TimeSpan.Zero;
+
+    bool IConsensus.HearsMajority => false;
+
     private async Task<bool> ChangeAsync(Func<string[], string[]?> change, CancellationToken cancellation)
     {
         if (!_leadership.IsLeader)

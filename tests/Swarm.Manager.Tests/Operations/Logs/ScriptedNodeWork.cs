@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 
@@ -124,4 +125,21 @@ internal sealed class ScriptedNodeWork : INodeWorkClient
         yield return batch;
         await Task.Delay(Timeout.Infinite, cancellation);
     }
+
+    IAsyncEnumerable<ArchiveOutput> INodeWorkClient.ArchiveAsync(
+        string address,
+        string nodeId,
+        IAsyncEnumerable<ArchiveInput> input,
+        CancellationToken cancellation
+    ) => throw new RpcFault(RpcStatus.FailedPrecondition, "this fake does not copy the files of tasks");
+
+    Task<AuditResponse> INodeWorkClient.AuditAsync(string address, string nodeId, AuditQuery query, CancellationToken cancellation) =>
+        throw new RpcFault(RpcStatus.FailedPrecondition, "this fake cannot read the audit trails of nodes");
+
+    Task<MountSources> INodeWorkClient.PathsAsync(
+        string address,
+        string nodeId,
+        MountSourcesRequest request,
+        CancellationToken cancellation
+    ) => throw new RpcFault(RpcStatus.Unavailable, "this fake does not ask for paths");
 }
