@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Dispatch;
+using Swarm.Rpc.Volumes;
 
 namespace Swarm.Agent;
 
@@ -76,13 +77,13 @@ public sealed partial class NodeAgent(
     internal bool WorksAlone { get; init; }
 
     /// <summary>Lists the node's volumes for a leader that cannot dial it.</summary>
-    internal Func<CancellationToken, Task<Rpc.Volumes.CopyList>>? ListVolumes { get; init; }
+    internal Func<CancellationToken, Task<CopyList>>? ListVolumes { get; init; }
 
     /// <summary>Returns the names for <see cref="Node.LocalVolumes"/>, as the same instance while they stay the same.</summary>
     internal Func<ImmutableArray<string>?> LocalVolumes { get; init; } = () => null;
 
     /// <summary>Returns <see cref="HeartbeatRequest.Writes"/>, as the same instance while they stay the same.</summary>
-    internal Func<ImmutableArray<Rpc.Volumes.VolumeWrite>> VolumeWrites { get; init; } = () => [];
+    internal Func<ImmutableArray<VolumeWrite>> VolumeWrites { get; init; } = () => [];
 
     internal bool HasSession => _contact.AloneFor is null;
 
@@ -340,7 +341,7 @@ public sealed partial class NodeAgent(
         var roundTrip = TimeSpan.MaxValue;
         var volumes = new VolumeAnswers(ListVolumes);
         ImmutableArray<string>? sentVolumes = null;
-        ImmutableArray<Rpc.Volumes.VolumeWrite> sentWrites = [];
+        ImmutableArray<VolumeWrite> sentWrites = [];
         while (true)
         {
             using var timeoutSource = new CancellationTokenSource(timeout, time);

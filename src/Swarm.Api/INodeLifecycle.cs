@@ -1,6 +1,6 @@
-using Swarm.Manager.Certificates;
-using Swarm.Manager.Logs;
-using Swarm.Manager.Updates;
+using Swarm.Manager.Features.Updates;
+using Swarm.Manager.Membership.Certificates;
+using Swarm.Manager.Operations.Logs;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -27,12 +27,12 @@ public interface INodeLifecycle
     ServedPort? UiPort { get; }
 
     /// <summary>Creates a cluster with this node as its first manager. Returns the node id.</summary>
-    /// <exception cref="Swarm.Engine.EngineException">503: the node is already part of a swarm. 400: an address is invalid.
+    /// <exception cref="Swarm.Images.EngineException">503: the node is already part of a swarm. 400: an address is invalid.
     /// The messages are Docker's.</exception>
     Task<string> InitAsync(SwarmInit request, CancellationToken cancellation);
 
     /// <summary>Asks the other nodes what speaks against a recovery from this one. Changes nothing.</summary>
-    /// <exception cref="Swarm.Engine.EngineException">503: this node is locked, or was no manager.</exception>
+    /// <exception cref="Swarm.Images.EngineException">503: this node is locked, or was no manager.</exception>
     internal Task<Wire.RecoveryReport> InquireAsync(CancellationToken cancellation);
 
     Task JoinAsync(SwarmJoin request, CancellationToken cancellation);
@@ -46,19 +46,19 @@ public interface INodeLifecycle
     /// Transfers the leadership to the manager with the given node id, or to any other manager if the id is empty. Returns
     /// the new leader's node id.
     /// </summary>
-    /// <exception cref="Swarm.Engine.EngineException">404: the node is not a manager. 409: no other manager can lead. 503:
+    /// <exception cref="Swarm.Images.EngineException">404: the node is not a manager. 409: no other manager can lead. 503:
     /// this node is not a manager.</exception>
     Task<string> TransferLeadershipAsync(string successor, CancellationToken cancellation);
 
     /// <summary>
     /// Contacts a manager at an address (host[:port]), tells it the address of this node, and learns the addresses of the other managers.
     /// </summary>
-    /// <exception cref="Swarm.Engine.EngineException">503: no manager of this cluster responds at the address.</exception>
+    /// <exception cref="Swarm.Images.EngineException">503: no manager of this cluster responds at the address.</exception>
     Task MeetAsync(string address, CancellationToken cancellation);
 
     /// <summary>Unlocks a locked manager. Returns once it has rejoined its cluster.</summary>
     /// <param name="key">SWMKEY-1-...</param>
-    /// <exception cref="Swarm.Engine.EngineException">400: the key is missing. 401: the key is wrong. 409: the manager is
+    /// <exception cref="Swarm.Images.EngineException">400: the key is missing. 401: the key is wrong. 409: the manager is
     /// not locked. 503: this node is not a manager.</exception>
     Task UnlockAsync(string key, CancellationToken cancellation);
 }

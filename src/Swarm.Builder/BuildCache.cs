@@ -1,7 +1,7 @@
-using Swarm.Engine.Build.Mounts;
-using Swarm.Engine.Images;
+using Swarm.Builder.Mounts;
+using Swarm.Images.Images;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>
 /// The build cache: untagged images of build steps, directories of RUN --mount=type=cache, git repositories and

@@ -1,13 +1,14 @@
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build.ClientFolders;
-using Swarm.Engine.Build.Dockerfiles;
-using Swarm.Engine.Layers;
-using static Swarm.Engine.Archives.DirectoryCalls;
-using static Swarm.Engine.Archives.FileCalls;
+using Swarm.Builder.ClientFolders;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Dockerfiles;
+using Swarm.Images.Layers;
+using static Swarm.Images.Archives.DirectoryCalls;
+using static Swarm.Images.Archives.FileCalls;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>The files of a build context, which exist until disposal. Paths are resolved within its directory.</summary>
 internal sealed class BuildContext : IDisposable

@@ -1,11 +1,12 @@
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build.Dockerfiles;
-using Swarm.Engine.UserNamespaces;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Dockerfiles;
+using Swarm.Images.UserNamespaces;
+using static Swarm.Images.Archives.DirectoryCalls;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>
 /// Files produced or fetched by a build, readable until disposal. Links are resolved within the tree, and devices are

@@ -1,7 +1,8 @@
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Images;
+using Swarm.Images.Dockerfiles;
+using Swarm.Images.Images;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>Parameters of a build, from the query of POST /build.</summary>
 public sealed record BuildOptions
@@ -18,7 +19,7 @@ public sealed record BuildOptions
     public NamedContext? ContextFiles { get; init; }
 
     /// <summary>The .dockerignore of a client's folder, for the checks of the Dockerfile.</summary>
-    public Dockerfiles.IgnoreList Ignored { get; init; } = Dockerfiles.IgnoreList.Empty;
+    public IgnoreList Ignored { get; init; } = IgnoreList.Empty;
 
     /// <summary>Remote context: a git repository, an archive or a Dockerfile. Empty if the context is sent with the request.</summary>
     public string Address { get; init; } = "";

@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>
 /// Output of one stage. Stages run in parallel, but their output is emitted in sequence. A stage blocks when its buffer

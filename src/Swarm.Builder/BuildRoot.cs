@@ -1,7 +1,7 @@
-using Swarm.Engine.Images;
-using Swarm.Engine.Layers;
+using Swarm.Images.Images;
+using Swarm.Images.Layers;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>An image's file system, mounted for the builder itself: to copy files from it, or to change it and create a layer.</summary>
 internal sealed class BuildRoot : IDisposable

@@ -1,10 +1,11 @@
 using System.Globalization;
-using Swarm.Engine.Build.Checks;
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Builder.Checks;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Dockerfiles;
+using Swarm.Images.Images;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>A build in progress: its stages, their shared state and the order of their output.</summary>
 internal sealed class BuildRun : IDisposable

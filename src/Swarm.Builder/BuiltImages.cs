@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>The result of a build. Its images cannot be pruned until disposal.</summary>
 public sealed class BuiltImages(IReadOnlyList<BuiltImage> images, string dockerfile, IReadOnlyList<IDisposable> pins) : IDisposable

@@ -1,4 +1,6 @@
-namespace Swarm.Engine.Build;
+using Swarm.Images;
+
+namespace Swarm.Builder;
 
 /// <summary>What a prune of the build cache may delete. Sizes are bytes, and 0 sets no limit.</summary>
 /// <param name="Reserved">A cache of this size stays whole.</param>

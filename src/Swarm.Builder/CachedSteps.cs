@@ -1,7 +1,7 @@
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>Lists the images without a tag that builds have left, with the room that each frees when they go in that order.</summary>
 /// <param name="isStep">Chooses among the images without a tag. The others stay, and so do the steps below them.</param>

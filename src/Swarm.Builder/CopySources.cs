@@ -1,14 +1,15 @@
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build.Copying;
-using Swarm.Engine.Build.Dockerfiles;
-using Swarm.Engine.Build.Remotes;
+using Swarm.Builder.Copying;
+using Swarm.Builder.Remotes;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Dockerfiles;
 using Swarm.Registry;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using static Swarm.Images.Archives.DirectoryCalls;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>The sources of one ADD or COPY: paths and patterns in a tree, URLs and here-documents.</summary>
 /// <param name="origin">The context, or the root of another image.</param>

@@ -1,6 +1,6 @@
-using Swarm.Engine.Layers;
+using Swarm.Images.Layers;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>Stops a build at the disk's reserve. Its containers and git write without asking, so the disk is watched.</summary>
 internal sealed class DiskGuard(LayerStore layers, TimeProvider time)

@@ -1,7 +1,8 @@
-using Swarm.Engine.Build.Dockerfiles;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Dockerfiles;
+using Swarm.Images.Images;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>The build arguments that FROM can use.</summary>
 internal static class GlobalArguments

@@ -1,7 +1,7 @@
-using Swarm.Engine.Build.Mounts;
+using Swarm.Builder.Mounts;
 using Swarm.Engine.Containers.Wire;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>Runs the containers of build steps. Implemented by the container engine, and by a fake in tests.</summary>
 public interface IBuildContainers

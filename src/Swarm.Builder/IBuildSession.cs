@@ -1,8 +1,8 @@
-using Swarm.Engine.Build.Checks;
-using Swarm.Engine.Build.Mounts;
-using Swarm.Engine.Images;
+using Swarm.Builder.Checks;
+using Swarm.Builder.Mounts;
+using Swarm.Images.Images;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>
 /// The session of a BuildKit client. It receives the progress of all steps, including those of parallel stages, and

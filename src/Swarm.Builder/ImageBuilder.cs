@@ -1,18 +1,19 @@
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build.Checks;
-using Swarm.Engine.Build.ClientFolders;
-using Swarm.Engine.Build.Dockerfiles;
-using Swarm.Engine.Build.Mounts;
+using Swarm.Builder.Checks;
+using Swarm.Builder.ClientFolders;
+using Swarm.Builder.Mounts;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Images;
-using Swarm.Engine.Layers;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Dockerfiles;
+using Swarm.Images.Images;
+using Swarm.Images.Layers;
+using Swarm.Images.UserNamespaces;
 using Swarm.Linux;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>
 /// The builder behind both APIs: creates an image for each step of a Dockerfile. These images are also the build cache.

@@ -1,8 +1,9 @@
 using System.Text.Json;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>
 /// Takes steps from the sources of `--cache-from`. An image has a step if its layers and history begin with those of the

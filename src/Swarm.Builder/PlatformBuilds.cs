@@ -1,7 +1,7 @@
-using Swarm.Engine.Build.Dockerfiles;
-using Swarm.Engine.Images;
+using Swarm.Images.Dockerfiles;
+using Swarm.Images.Images;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>
 /// Builds a Dockerfile for each requested platform, in parallel. The platforms share the context, the limit of concurrent

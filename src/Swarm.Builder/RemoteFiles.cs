@@ -1,8 +1,9 @@
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build.Mounts;
-using Swarm.Engine.Build.Remotes;
+using Swarm.Builder.Mounts;
+using Swarm.Builder.Remotes;
+using Swarm.Images;
+using Swarm.Images.Archives;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>Fetches the remote sources of a build: git repositories and HTTP(S) URLs.</summary>
 internal sealed class RemoteFiles(ImageBuilder builder, BuildOptions options)

@@ -1,9 +1,10 @@
 using System.Text;
-using Swarm.Engine.Build.Copying;
-using Swarm.Engine.Build.Dockerfiles;
-using Swarm.Engine.Images;
+using Swarm.Builder.Copying;
+using Swarm.Images;
+using Swarm.Images.Dockerfiles;
+using Swarm.Images.Images;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>ADD, COPY and WORKDIR: instructions whose file changes the builder makes itself.</summary>
 internal sealed partial class StageBuilder

@@ -1,14 +1,15 @@
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build.Copying;
-using Swarm.Engine.Build.Dockerfiles;
-using Swarm.Engine.Build.Mounts;
+using Swarm.Builder.Copying;
+using Swarm.Builder.Mounts;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Dockerfiles;
+using Swarm.Images.Images;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>RUN --mount: files that are visible to a step but not part of the image.</summary>
 internal sealed partial class StageBuilder

@@ -1,10 +1,10 @@
 using System.Text;
-using Swarm.Engine.Build.Dockerfiles;
-using Swarm.Engine.Build.Mounts;
+using Swarm.Builder.Mounts;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Dockerfiles;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>RUN: runs a container on the current image and commits its changes as a layer.</summary>
 internal sealed partial class StageBuilder

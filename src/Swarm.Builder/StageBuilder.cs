@@ -1,10 +1,11 @@
 using System.Text.Json;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build.Copying;
-using Swarm.Engine.Build.Dockerfiles;
-using Swarm.Engine.Images;
+using Swarm.Builder.Copying;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Dockerfiles;
+using Swarm.Images.Images;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>Builds one stage. Tracks the current image and configuration. Not thread-safe.</summary>
 internal sealed partial class StageBuilder

@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Images;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>
 /// Finds the image that a step would create, among local children of the same parent image or in the histories of

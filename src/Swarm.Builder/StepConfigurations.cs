@@ -1,7 +1,8 @@
 using System.Runtime.InteropServices;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>
 /// Bounds the configurations that the steps of a build write. Each repeats the history and the settings of the one before, so

@@ -1,8 +1,9 @@
 using System.Buffers;
-using Swarm.Engine.Build.Dockerfiles;
-using Swarm.Engine.Build.Mounts;
+using Swarm.Builder.Mounts;
+using Swarm.Images;
+using Swarm.Images.Dockerfiles;
 
-namespace Swarm.Engine.Build;
+namespace Swarm.Builder;
 
 /// <summary>Finds the paths of a context that instructions copy or mount, so that the client neither lists nor sends the rest.</summary>
 internal static class UsedPaths

@@ -3,15 +3,25 @@ using Microsoft.Extensions.Logging;
 using Swarm.Api.Daemon;
 using Swarm.Api.Hosting;
 using Swarm.Api.Membership;
-using Swarm.Commands;
-using Swarm.Engine;
-using Swarm.Engine.Layers;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Daemon.Host;
+using Swarm.Daemon.Images;
+using Swarm.Daemon.Logging;
+using Swarm.Daemon.Membership;
+using Swarm.Daemon.Networks;
+using Swarm.Daemon.Options;
+using Swarm.Daemon.Projects;
+using Swarm.Daemon.State;
+using Swarm.Daemon.Tasks;
+using Swarm.Daemon.Volumes;
+using Swarm.Images;
+using Swarm.Images.Layers;
+using Swarm.Images.UserNamespaces;
 using Swarm.Linux;
-using Swarm.Manager.Certificates;
 using Swarm.Manager.Control;
-using Swarm.Manager.Scheduling.Filters;
-using Swarm.Security;
+using Swarm.Manager.Membership.Certificates;
+using Swarm.Networking;
+using Swarm.Networking.Nftables;
+using Swarm.Security.Tokens;
 
 namespace Swarm.Daemon;
 
@@ -130,7 +140,7 @@ internal static partial class NodeDaemon
 
             return failed is null ? 0 : 1;
         }
-        catch (Networking.Nftables.NftException refusal) when (refusal.Message.Contains("rule: No such file", StringComparison.Ordinal))
+        catch (NftException refusal) when (refusal.Message.Contains("rule: No such file", StringComparison.Ordinal))
         {
             var kernel = Checkups.Machine.ReadKernel();
             var cause = Checkups.MachineChecks.MissingModules(kernel, Checkups.Machine.ModulesOf(kernel));
@@ -144,7 +154,7 @@ internal static partial class NodeDaemon
                         or InvalidOperationException
                         or UnauthorizedAccessException
                         or EngineException
-                        or Swarm.Networking.NetworkFault
+                        or NetworkFault
             )
         {
             LogCannotRun(logger, FailureText.Of(failure, LogLevel.Warning));

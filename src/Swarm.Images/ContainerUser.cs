@@ -1,7 +1,7 @@
 using System.Globalization;
 using Swarm.Linux;
 
-namespace Swarm.Engine.Runtime;
+namespace Swarm.Images;
 
 /// <summary>Resolves the user of a container's process with the container's own passwd(5) and group(5).</summary>
 public static class ContainerUser

@@ -1,6 +1,6 @@
 using Swarm.Model;
 
-namespace Swarm.Engine;
+namespace Swarm.Images;
 
 /// <summary>An error that is reported to the client, with Docker's HTTP status and message where Docker has one.</summary>
 public sealed class EngineException(int status, string message, Exception? inner = null) : Exception(UrlPasswords.Mask(message), inner)

@@ -1,4 +1,4 @@
-namespace Swarm.Engine;
+namespace Swarm.Images;
 
 /// <summary>Lists of NAME=VALUE, as images and containers have them.</summary>
 internal static class Environments

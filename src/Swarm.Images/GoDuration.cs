@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace Swarm.Engine;
+namespace Swarm.Images;
 
 /// <summary>Parses durations in Go's format: 1m30s, 1.5h, 300ms.</summary>
 public static partial class GoDuration

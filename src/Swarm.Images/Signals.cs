@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Swarm.Engine;
+namespace Swarm.Images;
 
 /// <summary>Parses the names and numbers of signals (signal(7)) that Docker accepts.</summary>
 public static class Signals

@@ -1,5 +1,6 @@
 using Swarm.Api.Client;
-using Swarm.Engine.Archives;
+using Swarm.Engine.Runtime;
+using Swarm.Images.Archives;
 using Swarm.Lab.Images;
 using Swarm.Lab.Network;
 using Swarm.Lab.Nodes;
@@ -317,7 +318,7 @@ public sealed partial class Lab
     {
         if (!_fabric.Exists)
         {
-            ContainerHost.DelegateControllers(Engine.Runtime.CgroupLayout.Root);
+            ContainerHost.DelegateControllers(CgroupLayout.Root);
             NodeMounts.Separate(Host, record);
             _fabric.Build(record.Index);
         }

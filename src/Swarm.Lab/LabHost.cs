@@ -23,7 +23,7 @@ public sealed record LabHost(string DataRoot, string RunRoot, TimeProvider Time)
     /// <summary>Folder of the images that this machine pulled for its labs. No lab can have this name.</summary>
     public string ImageCache => Path.Combine(DataRoot, ".images");
 
-    /// <summary>Folder of the <see cref="Engine.Layers.SharedLayers"/>.</summary>
+    /// <summary>Folder of the <see cref="Swarm.Images.Layers.SharedLayers"/>.</summary>
     internal string Layers => Path.Combine(DataRoot, ".layers");
 
     /// <summary>Folder of each <see cref="Linux.TaskHold"/>. It is outside the labs' folders, which a node may not see.</summary>

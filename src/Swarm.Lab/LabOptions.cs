@@ -1,3 +1,5 @@
+using Swarm.Engine.Configuration;
+
 namespace Swarm.Lab;
 
 /// <summary>Options of `lab up`.</summary>
@@ -43,7 +45,7 @@ public sealed record LabOptions
     public IReadOnlyList<Network.PublishedPort> Ports { get; init; } = [];
 
     /// <summary>Folders of this machine that bind mounts on all nodes find at another path.</summary>
-    public IReadOnlyList<Engine.Configuration.BindFolder> Folders { get; init; } = [];
+    public IReadOnlyList<BindFolder> Folders { get; init; } = [];
 
     /// <summary>Whether bind mounts find files of their node alone, as on servers, instead of those of this machine.</summary>
     public bool SeparateDisks { get; init; }

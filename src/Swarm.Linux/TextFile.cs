@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Swarm.Engine.Configuration;
+namespace Swarm.Linux;
 
 /// <summary>
 /// Reads the files that users write: UTF-8, or UTF-16 or UTF-32 with a byte order mark. The readers of .NET replace invalid bytes

@@ -1,18 +1,20 @@
 using Microsoft.Extensions.Logging;
-using Swarm.Manager.Alerts;
 using Swarm.Manager.Allocation;
-using Swarm.Manager.Backup;
-using Swarm.Manager.Certificates;
-using Swarm.Manager.Checkups;
+using Swarm.Manager.Allocation.Networks;
+using Swarm.Manager.Deployments.Steps;
 using Swarm.Manager.Dispatch;
 using Swarm.Manager.Features;
-using Swarm.Manager.Images;
+using Swarm.Manager.Features.Sites;
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Networks;
+using Swarm.Manager.Membership.Certificates;
+using Swarm.Manager.Operations.Alerts;
+using Swarm.Manager.Operations.Backup;
+using Swarm.Manager.Operations.Checkups;
+using Swarm.Manager.Operations.Images;
 using Swarm.Manager.Orchestration;
-using Swarm.Manager.Reaping;
+using Swarm.Manager.Orchestration.Reaping;
 using Swarm.Manager.Scheduling;
-using Swarm.Manager.Sites;
 using Swarm.Model;
 using Swarm.Rpc.Volumes;
 using Swarm.Store;
@@ -100,11 +102,11 @@ public sealed partial class ManagerLoops(
         };
         return Task.WhenAll([
             term.RunAsync(new OrchestrationLoop(random)),
-            term.RunAsync(new Deployments.Steps.DeploymentLoop(new(random))),
+            term.RunAsync(new DeploymentLoop(new(random))),
             term.RunAsync(new AllocationLoop(random)),
             term.RunAsync(new SchedulingLoop()),
             term.RunAsync(new BindHomeLoop()),
-            term.RunAsync(new Volumes.AnonymousVolumeLoop()),
+            term.RunAsync(new AnonymousVolumeLoop()),
             term.RunAsync(new ReapingLoop()),
             term.RunAsync(new KeyRotationLoop()),
             dispatcher.LeadAsync(term.Supervisor, isColdStart, leading),

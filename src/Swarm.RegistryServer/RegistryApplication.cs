@@ -9,16 +9,16 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Swarm.Linux;
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Registry;
-using Swarm.Manager.Requests;
 using Swarm.Model;
 using Swarm.RegistryServer.Access;
 using Swarm.RegistryServer.Content;
 using Swarm.RegistryServer.Endpoints;
 using Swarm.RegistryServer.Http;
 using Swarm.Rpc.Hosting;
-using Swarm.Security;
 using Swarm.Security.Audit;
+using Swarm.Security.Keys;
 using Swarm.Security.Strangers;
 using Swarm.Store;
 

@@ -1,5 +1,3 @@
-using Swarm.Model;
-
 namespace Swarm.Store;
 
 /// <summary>The current leader of the managers, as known to this node.</summary>

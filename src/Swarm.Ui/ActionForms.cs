@@ -1,7 +1,8 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Swarm.Manager.Control;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Operations.Images;
 using Swarm.Security.Audit;
 using Swarm.Store;
 using Swarm.Ui.Pages;
@@ -14,8 +15,7 @@ internal sealed class ActionForms(IObjectStore store, ClusterActions actions, Pa
     internal PageAction? Find(string verb, string id) =>
         actions.Of(store.View, id).FirstOrDefault(action => ClusterActions.VerbOf(action.Label) == verb);
 
-    internal PageAction? FindOfStack(string verb, string stack, Manager.Images.ClusterPaths paths) =>
-        actions.OfStack(store.View, stack, verb, paths);
+    internal PageAction? FindOfStack(string verb, string stack, ClusterPaths paths) => actions.OfStack(store.View, stack, verb, paths);
 
     /// <param name="show">Sends a page with a status.</param>
     internal async Task RespondAsync(HttpContext context, PageAction action, Visitor visitor, Func<Page, int, Task> show)

@@ -1,4 +1,4 @@
-using Swarm.Manager.Ui;
+using Swarm.Manager.Operations.Ui;
 using Swarm.Model;
 
 namespace Swarm.Ui;

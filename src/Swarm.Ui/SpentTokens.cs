@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Ui;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Operations.Ui;
 using Swarm.Model;
 using Swarm.Store;
 

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
-using Swarm.Manager.Ui;
+using Swarm.Manager.Operations.Ui;
 using Swarm.Security.Strangers;
 using Swarm.Ui.Pages;
 

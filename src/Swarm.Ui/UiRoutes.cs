@@ -1,8 +1,8 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
-using Swarm.Manager.Load;
-using Swarm.Manager.Logs;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Operations.Load;
+using Swarm.Manager.Operations.Logs;
 using Swarm.Model;
 using Swarm.Store;
 using Swarm.Ui.Pages;

@@ -1,7 +1,7 @@
 using Swarm;
 using Swarm.Cli;
 using Swarm.Cli.Sessions;
-using Swarm.Commands;
+using Swarm.Commands.Daemon;
 using Swarm.Daemon;
 using Swarm.Engine.Shim;
 

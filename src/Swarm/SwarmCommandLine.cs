@@ -1,16 +1,20 @@
 using System.CommandLine;
 using Swarm.Api.Client;
+using Swarm.Cli.OwnCommands;
+using Swarm.Cli.OwnCommands.Backups;
+using Swarm.Cli.OwnCommands.Cluster;
+using Swarm.Cli.OwnCommands.Registry;
+using Swarm.Cli.OwnCommands.Services;
+using Swarm.Cli.OwnCommands.Sites;
 using Swarm.Cli.Sessions;
 using Swarm.Commands;
-using Swarm.Commands.Backups;
 using Swarm.Commands.Chaos;
-using Swarm.Commands.Cluster;
+using Swarm.Commands.Daemon;
 using Swarm.Commands.Labs;
-using Swarm.Commands.Registry;
-using Swarm.Commands.Services;
-using Swarm.Commands.Sites;
+using Swarm.Commands.Machines;
 using Swarm.Commands.Text;
 using Swarm.Commands.Ui;
+using Swarm.Daemon.Options;
 using Swarm.Lab;
 using Swarm.Lab.Processes;
 using Swarm.Linux;
@@ -57,7 +61,7 @@ public static class SwarmCommandLine
 
         IReadOnlyList<OwnCommand> OwnCommands() =>
             [
-                .. Build(new Commands.Cli(TextWriter.Null, TextWriter.Null, TimeProvider.System))
+                .. Build(new CliContext(TextWriter.Null, TextWriter.Null, TimeProvider.System))
                     .Root.Subcommands.Select(command => new OwnCommand(command.Name, command.Description ?? "", (words, connect) =>
                         InvokeOwnAsync(NewCli(connect), [.. words])
                     )
@@ -67,7 +71,7 @@ public static class SwarmCommandLine
                     }),
             ];
 
-        Commands.Cli NewCli(Func<string?, EngineClient>? connect) =>
+        CliContext NewCli(Func<string?, EngineClient>? connect) =>
             new(output ?? Console.Out, error ?? Console.Error, TimeProvider.System, connect)
             {
                 IsExpected = e => e is LabException,
@@ -76,7 +80,7 @@ public static class SwarmCommandLine
     }
 
     /// <summary>Runs a command that docker's client does not have.</summary>
-    private static async Task<int> InvokeOwnAsync(Commands.Cli cli, string[] args)
+    private static async Task<int> InvokeOwnAsync(CliContext cli, string[] args)
     {
         var (root, passThrough) = Build(cli);
         var configuration = new ParserConfiguration { ResponseFileTokenReplacer = null };
@@ -87,7 +91,7 @@ public static class SwarmCommandLine
         }
         catch (UnknownFlagException e)
         {
-            return await RefuseAsync(cli, e.Command, e.Message, Commands.Cli.UsageError);
+            return await RefuseAsync(cli, e.Command, e.Message, CliContext.UsageError);
         }
 
         var parsed = root.Parse(arguments, configuration);
@@ -105,12 +109,12 @@ public static class SwarmCommandLine
             var word = parsed.UnmatchedTokens[0];
             var near = Model.Suggestions.Nearest(word, command.Subcommands.Where(inner => !inner.Hidden).Select(inner => inner.Name));
             var message = $"swarm: unknown command: {path} {word}{(near is null ? "" : $" (did you mean {near}?)")}";
-            return await RefuseAsync(cli, command, message, Commands.Cli.UnknownCommand);
+            return await RefuseAsync(cli, command, message, CliContext.UnknownCommand);
         }
 
         if (parsed.Errors.Count > 0)
         {
-            return await RefuseAsync(cli, command, "swarm: " + Message(parsed), Commands.Cli.UsageError);
+            return await RefuseAsync(cli, command, "swarm: " + Message(parsed), CliContext.UsageError);
         }
 
         var invocation = new InvocationConfiguration
@@ -136,7 +140,7 @@ public static class SwarmCommandLine
         }
     }
 
-    private static Task PrintFailedSettingAsync(Commands.Cli cli, Command command) =>
+    private static Task PrintFailedSettingAsync(CliContext cli, Command command) =>
         LabContext.PrintsSetting(command) ? cli.Out.WriteLineAsync(LabContext.SettingAfterFailure) : Task.CompletedTask;
 
     /// <summary>Returns the first error of a command line. If an argument is missing, names it.</summary>
@@ -159,14 +163,14 @@ public static class SwarmCommandLine
         TextWriter? error = null
     ) =>
         InvokeDaemonAsync(
-            new Commands.Cli(output ?? Console.Out, error ?? Console.Error, TimeProvider.System),
+            new CliContext(output ?? Console.Out, error ?? Console.Error, TimeProvider.System),
             DaemonDefaults.Dockerd,
             args,
             runDaemon
         );
 
     private static async Task<int> InvokeDaemonAsync(
-        Commands.Cli cli,
+        CliContext cli,
         DaemonDefaults defaults,
         IReadOnlyList<string> arguments,
         Func<DaemonOptions, CancellationToken, Task<int>> runDaemon
@@ -178,7 +182,7 @@ public static class SwarmCommandLine
         return await DaemonCommand.RunAsync(cli, defaults, arguments, version, options => runDaemon(options, stop.Token));
     }
 
-    private static async Task<int> RefuseAsync(Commands.Cli cli, Command command, string message, int status)
+    private static async Task<int> RefuseAsync(CliContext cli, Command command, string message, int status)
     {
         var path = PassThroughArguments.CommandLineOf(command);
         await cli.Error.WriteLineAsync(HelpLayout.Refusal(message, HelpLayout.Usage(path, Manuals.Of(command)), path));
@@ -190,15 +194,15 @@ public static class SwarmCommandLine
     /// Builds the tree of the commands that docker does not have. `PassThrough` are the commands whose arguments end
     /// with another command line.
     /// </summary>
-    internal static (RootCommand Root, IReadOnlySet<Command> PassThrough) Build(Commands.Cli cli)
+    internal static (RootCommand Root, IReadOnlySet<Command> PassThrough) Build(CliContext cli)
     {
         var passThrough = new HashSet<Command>();
         var root = new RootCommand("Container runtime for small clusters, compatible with the Docker Engine API")
         {
             cli.Host,
             DaemonCommand.HelpEntry(),
-            Commands.Machines.MachineCommands.Build(cli),
-            Commands.Machines.DoctorCommand.Build(cli),
+            MachineCommands.Build(cli),
+            DoctorCommand.Build(cli),
             AlertCommands.Build(cli),
             AuditCommand.Build(cli),
             RecoverCommand.Build(cli),

@@ -4,15 +4,14 @@ using System.Text.Json;
 using Swarm.Api.Daemon;
 using Swarm.Api.Hosting;
 using Swarm.Api.Membership;
-using Swarm.Api.Networks;
-using Swarm.Engine;
 using Swarm.Engine.Runtime;
-using Swarm.Manager.Certificates;
+using Swarm.Images;
 using Swarm.Manager.Control;
-using Swarm.Manager.Logs;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Features.Updates;
+using Swarm.Manager.Membership.Certificates;
+using Swarm.Manager.Operations.Logs;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
 namespace Swarm.Api.Tests;
@@ -154,7 +153,7 @@ public sealed class FakeNode(MemoryStore store) : INodeLifecycle
 
     public NodeTaskAccess? Tasks { get; set; }
 
-    public Manager.Updates.ImageFollower? Follower { get; set; }
+    public ImageFollower? Follower { get; set; }
 
     public SwarmInit? Init { get; private set; }
 

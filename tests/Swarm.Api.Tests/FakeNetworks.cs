@@ -1,6 +1,6 @@
 using Swarm.Api.Networks;
 using Swarm.Api.Wire;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.Api.Tests;
 

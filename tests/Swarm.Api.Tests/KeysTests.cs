@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
-using Swarm.Security;
+using Swarm.Security.Certificates;
+using Swarm.Security.Keys;
 
 namespace Swarm.Api.Tests;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using Swarm.Api.Metrics;
 using Swarm.Api.Overview;
-using Swarm.Manager.Load;
+using Swarm.Manager.Operations.Load;
 using Swarm.Model;
 using Swarm.Store;
 using TaskStatus = Swarm.Model.TaskStatus;

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
-using Swarm.Manager.Logs;
-using Swarm.Manager.Updates;
+using Swarm.Manager.Features.Updates;
+using Swarm.Manager.Operations.Logs;
 using Swarm.Model;
 
 namespace Swarm.Api.Tests;

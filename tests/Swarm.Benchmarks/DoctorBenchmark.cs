@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Swarm.Manager.Checkups;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Model;
 using Swarm.Store;
 

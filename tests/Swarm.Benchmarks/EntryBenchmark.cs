@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Swarm.Model;
 using Swarm.Store;
+using Swarm.Store.Replication;
 
 namespace Swarm.Benchmarks;
 
@@ -51,14 +52,14 @@ internal static class EntryBenchmark
     }
 
     /// <summary>Proposes each transaction as its own entry, bypassing the batcher, which would combine them.</summary>
-    private static async Task ProposeAsync(Store.Replication.ReplicatedStore store, int writer, long until)
+    private static async Task ProposeAsync(ReplicatedStore store, int writer, long until)
     {
         while (store.View.Index < until)
         {
             var node = store.View.Nodes.Find((writer % Nodes).ToString(CultureInfo.InvariantCulture))!;
             var transaction = new LogTransaction { Changes = [.. new StoreTransaction().Update(node).Changes] };
             await store.Consensus.ProposeAsync(
-                Codec.Serialize(new Store.Replication.LogBatch { Proposer = "none", Transactions = [transaction] }),
+                Codec.Serialize(new LogBatch { Proposer = "none", Transactions = [transaction] }),
                 store.Leadership.Term,
                 CancellationToken.None
             );

@@ -5,7 +5,7 @@ using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Exports;
 using Swarm.BuildKit.History;
 using Swarm.BuildKit.Protocol;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.BuildKit.Tests;
 

@@ -5,14 +5,14 @@ using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Logging.Abstractions;
+using Swarm.Builder;
 using Swarm.Builder.Tests;
 using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Connections;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Services;
 using Swarm.BuildKit.Sessions;
-using Swarm.Engine;
-using Swarm.Engine.Build;
+using Swarm.Images;
 
 namespace Swarm.BuildKit.Tests;
 

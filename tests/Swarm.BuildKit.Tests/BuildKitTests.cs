@@ -1,10 +1,10 @@
 using System.Net.Sockets;
 using System.Text;
+using Swarm.Builder;
+using Swarm.Builder.Mounts;
 using Swarm.Builder.Tests;
-using Swarm.Engine;
-using Swarm.Engine.Build;
-using Swarm.Engine.Build.Mounts;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.BuildKit.Tests;
 

@@ -1,10 +1,11 @@
+using Swarm.Builder;
 using Swarm.Builder.Tests;
 using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Services;
 using Swarm.BuildKit.Sessions;
-using Swarm.Engine.Build;
-using Swarm.Engine.Images;
+using Swarm.Engine.Containers.Wire;
+using Swarm.Images.Images;
 using static Swarm.BuildKit.Tests.PlatformFixture;
 
 namespace Swarm.BuildKit.Tests;
@@ -83,7 +84,7 @@ public sealed class CacheImportTests
             var commit = new ImageCommit
             {
                 ParentId = "busybox",
-                Config = new Engine.Containers.Wire.ContainerConfig { Env = ["PATH=/bin", "X=" + value] },
+                Config = new ContainerConfig { Env = ["PATH=/bin", "X=" + value] },
                 Name = ImageReference.Parse("base"),
             };
             await fixture.Images.Images.CommitAsync(commit, default);

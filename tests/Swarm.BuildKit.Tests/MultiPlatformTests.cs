@@ -1,10 +1,10 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Swarm.Builder;
 using Swarm.Builder.Tests;
 using Swarm.BuildKit.Protocol;
-using Swarm.Engine;
-using Swarm.Engine.Build;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 using Swarm.Images.Tests.Images;
 using Swarm.Registry;
 using static Swarm.BuildKit.Tests.PlatformFixture;

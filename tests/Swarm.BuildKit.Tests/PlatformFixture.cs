@@ -1,10 +1,10 @@
+using Swarm.Builder;
 using Swarm.Builder.Tests;
 using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Services;
 using Swarm.BuildKit.Sessions;
-using Swarm.Engine.Build;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.BuildKit.Tests;
 

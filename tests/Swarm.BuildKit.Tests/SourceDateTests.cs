@@ -1,8 +1,8 @@
+using Swarm.Builder;
 using Swarm.Builder.Tests;
 using Swarm.BuildKit.Builds;
-using Swarm.Engine;
-using Swarm.Engine.Build;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.BuildKit.Tests;
 

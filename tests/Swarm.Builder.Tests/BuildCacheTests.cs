@@ -1,5 +1,4 @@
-using Swarm.Engine;
-using Swarm.Engine.Build;
+using Swarm.Images;
 
 namespace Swarm.Builder.Tests;
 

@@ -1,12 +1,11 @@
 using System.Diagnostics;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
-using Swarm.Engine;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build;
-using Swarm.Engine.Build.Mounts;
+using Swarm.Builder.Mounts;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Images;
 using Swarm.Images.Tests.Images;
 
 namespace Swarm.Builder.Tests;

@@ -1,9 +1,8 @@
 using System.Text;
-using Swarm.Engine;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build;
-using Swarm.Engine.Build.ClientFolders;
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Builder.ClientFolders;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Dockerfiles;
 using Swarm.Linux;
 
 namespace Swarm.Builder.Tests;

@@ -1,5 +1,4 @@
-using Swarm.Engine.Build;
-using Swarm.Engine.Events;
+using Swarm.Images.Events;
 
 namespace Swarm.Builder.Tests;
 

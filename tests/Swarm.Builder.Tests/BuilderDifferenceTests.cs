@@ -1,6 +1,5 @@
 using System.Text;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build;
+using Swarm.Images.Archives;
 
 namespace Swarm.Builder.Tests;
 

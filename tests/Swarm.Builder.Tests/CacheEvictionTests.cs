@@ -1,6 +1,6 @@
-using Swarm.Engine.Build;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Images;
 
 namespace Swarm.Builder.Tests;
 
@@ -93,7 +93,7 @@ public sealed class CacheEvictionTests : IAsyncLifetime
 
         var counted = Cache.SizeOfImagesBeside(records) + records.Where(record => !record.IsShared).Sum(record => record.Size);
 
-        Assert.InRange(Engine.Archives.TreeSize.Of(_fixture.Images.Data("")) - counted, 0, 100_000);
+        Assert.InRange(TreeSize.Of(_fixture.Images.Data("")) - counted, 0, 100_000);
     }
 
     private long StepsInCache => Cache.List().Where(record => !record.IsShared).Sum(record => record.Size) / Step;

@@ -1,5 +1,3 @@
-using Swarm.Engine.Build;
-
 namespace Swarm.Builder.Tests;
 
 /// <summary>Cache mounts that start with the files of a stage.</summary>

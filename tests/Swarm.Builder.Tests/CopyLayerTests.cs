@@ -1,5 +1,4 @@
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build;
+using Swarm.Images.Archives;
 using Swarm.Registry;
 
 namespace Swarm.Builder.Tests;

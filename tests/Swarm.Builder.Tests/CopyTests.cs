@@ -1,3 +1,6 @@
+using Swarm.Builder.Copying;
+using Swarm.Images.Archives;
+
 namespace Swarm.Builder.Tests;
 
 /// <summary>Checks the COPY and ADD instructions.</summary>
@@ -8,11 +11,11 @@ public sealed class CopyTests
     {
         using var fixture = await BuildFixture.OpenAsync();
         using var archive = new MemoryStream();
-        var writer = new Swarm.Engine.Archives.TarWriter(archive);
+        var writer = new TarWriter(archive);
         writer.Write(
-            new Swarm.Engine.Archives.TarEntry
+            new TarEntry
             {
-                Type = Swarm.Engine.Archives.TarEntryType.File,
+                Type = TarEntryType.File,
                 Name = "in/x"u8.ToArray(),
                 Mode = 0b110_100_100,
                 Uid = 9,
@@ -66,7 +69,7 @@ public sealed class CopyTests
     [InlineData("u+s,o+t", 0b111_101_101, true, 0b101_111_101_101)]
     [InlineData("4755", 0, false, 0b100_111_101_101)]
     public void Chmod_expressions_are_applied(string text, int before, bool isFolder, int after) =>
-        Assert.Equal(after, Swarm.Engine.Build.Copying.ModeChange.Parse(text)(before, isFolder));
+        Assert.Equal(after, ModeChange.Parse(text)(before, isFolder));
 
     [Fact]
     public async Task Add_verifies_the_checksum_of_a_download()

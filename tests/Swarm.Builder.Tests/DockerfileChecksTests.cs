@@ -1,7 +1,6 @@
-using Swarm.Engine.Build;
-using Swarm.Engine.Build.Checks;
+using Swarm.Builder.Checks;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.Builder.Tests;
 

@@ -1,6 +1,5 @@
-using Swarm.Engine;
-using Swarm.Engine.Build;
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Images;
+using Swarm.Images.Dockerfiles;
 
 namespace Swarm.Builder.Tests;
 

@@ -1,7 +1,6 @@
 using System.Text;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build;
-using Swarm.Engine.Build.ClientFolders;
+using Swarm.Builder.ClientFolders;
+using Swarm.Images.Archives;
 
 namespace Swarm.Builder.Tests;
 

@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
-using Swarm.Engine.Build;
-using Swarm.Engine.Build.Checks;
-using Swarm.Engine.Images;
+using Swarm.Builder.Checks;
+using Swarm.Images.Images;
 
 namespace Swarm.Builder.Tests;
 

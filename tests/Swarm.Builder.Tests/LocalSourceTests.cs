@@ -1,9 +1,8 @@
-using Swarm.Engine;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build;
-using Swarm.Engine.Build.ClientFolders;
-using Swarm.Engine.Build.Mounts;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Builder.ClientFolders;
+using Swarm.Builder.Mounts;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.UserNamespaces;
 
 namespace Swarm.Builder.Tests;
 

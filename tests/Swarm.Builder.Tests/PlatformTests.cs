@@ -1,6 +1,5 @@
-using Swarm.Engine;
-using Swarm.Engine.Build;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.Builder.Tests;
 

@@ -1,8 +1,8 @@
 using System.Text;
-using Swarm.Engine;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build;
-using Swarm.Engine.Build.Remotes;
+using Swarm.Builder.Remotes;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Images;
 
 namespace Swarm.Builder.Tests;
 
@@ -78,7 +78,7 @@ public sealed class RemoteFilesTests
         );
         Assert.Empty(Directory.EnumerateFileSystemEntries(fixture.Images.Folder["build"]));
 
-        Task<Engine.Images.Image> Build(string address) => fixture.BuildAsync("", new BuildOptions { Address = server.Url(address) });
+        Task<Image> Build(string address) => fixture.BuildAsync("", new BuildOptions { Address = server.Url(address) });
     }
 
     [Fact]
@@ -106,8 +106,7 @@ public sealed class RemoteFilesTests
         Assert.Equal("four", fixture.Run(await BuildAsync(), "cat /x/sub/f"));
         Assert.Single(fixture.Builder().Repositories.List());
 
-        Task<Engine.Images.Image> BuildAsync() =>
-            fixture.BuildAsync("", new BuildOptions { Address = server.Url("a.git"), NoCache = true });
+        Task<Image> BuildAsync() => fixture.BuildAsync("", new BuildOptions { Address = server.Url("a.git"), NoCache = true });
     }
 
     [Fact]

@@ -1,5 +1,4 @@
-using Swarm.Engine.Build;
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Images.Dockerfiles;
 
 namespace Swarm.Builder.Tests;
 

@@ -1,8 +1,8 @@
 using System.Text;
+using Swarm.Builder;
 using Swarm.BuildKit.Client;
 using Swarm.Cli.Builds;
-using Swarm.Engine.Build;
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Images.Dockerfiles;
 
 namespace Swarm.Cli.Tests;
 

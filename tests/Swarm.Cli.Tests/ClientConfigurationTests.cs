@@ -1,5 +1,3 @@
-using Swarm.Cli.Sessions;
-
 namespace Swarm.Cli.Tests;
 
 public sealed class ClientConfigurationTests : IDisposable

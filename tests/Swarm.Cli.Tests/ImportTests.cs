@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Swarm.Api.Client;
 using Swarm.Api.Wire;
-using Swarm.Cli.Flags;
 using Swarm.Cli.Migration;
 
 namespace Swarm.Cli.Tests;
@@ -55,7 +55,7 @@ public sealed class ImportTests
             """
         );
 
-        var request = NetworkImport.RequestOf(network.Deserialize(Api.Client.ClientJson.Of<NetworkResource>())!, isMoved);
+        var request = NetworkImport.RequestOf(network.Deserialize(ClientJson.Of<NetworkResource>())!, isMoved);
 
         Assert.Equal(KeyValuePair.Create("encrypted", ""), Assert.Single(request.Options!));
         Assert.True(request.Internal);

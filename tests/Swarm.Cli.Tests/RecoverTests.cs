@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
-using Swarm.Commands.Cluster;
+using Swarm.Cli.OwnCommands;
+using Swarm.Cli.OwnCommands.Cluster;
 
 namespace Swarm.Cli.Tests;
 
@@ -18,7 +19,7 @@ public sealed class RecoverTests
             return context.Response.WriteAsync(isInit ? "\"node1\"" : """{"message":"no such route"}""");
         });
         using var output = new StringWriter();
-        var cli = new Swarm.Commands.Cli(output, output, TimeProvider.System, _ => engine.Client);
+        var cli = new CliContext(output, output, TimeProvider.System, _ => engine.Client);
         var command = RecoverCommand.Build(cli);
         command.Add(cli.Host);
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Swarm.Compose.Conversion;
-using Swarm.Compose.Tree;
 
 namespace Swarm.Compose.Tests;
 

@@ -1,3 +1,5 @@
+using Swarm.Daemon.Networks;
+
 namespace Swarm.Daemon.Tests;
 
 public sealed class BridgeNameTests : IDisposable

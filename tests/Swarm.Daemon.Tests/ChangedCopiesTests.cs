@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
+using Swarm.Daemon.Projects;
 using Swarm.Testing;
 
 namespace Swarm.Daemon.Tests;

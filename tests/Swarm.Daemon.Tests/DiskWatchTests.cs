@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Checkups;
+using Swarm.Daemon.Checkups;
 using Swarm.Model;
 
 namespace Swarm.Daemon.Tests;

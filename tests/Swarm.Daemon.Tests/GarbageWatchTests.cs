@@ -1,3 +1,5 @@
+using Swarm.Daemon.Host;
+
 namespace Swarm.Daemon.Tests;
 
 public sealed class GarbageWatchTests

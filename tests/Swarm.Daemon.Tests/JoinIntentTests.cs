@@ -1,4 +1,5 @@
 using Swarm.Api;
+using Swarm.Daemon.State;
 using Swarm.Model;
 using Swarm.Testing;
 

@@ -1,5 +1,5 @@
-using Swarm.Checkups;
-using Swarm.Manager.Checkups;
+using Swarm.Daemon.Checkups;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Rpc.Work;
 
 namespace Swarm.Daemon.Tests;

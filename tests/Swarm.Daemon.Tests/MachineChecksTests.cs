@@ -1,4 +1,4 @@
-using Swarm.Checkups;
+using Swarm.Daemon.Checkups;
 using Swarm.Rpc.Work;
 
 namespace Swarm.Daemon.Tests;

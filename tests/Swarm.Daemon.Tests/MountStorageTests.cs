@@ -1,3 +1,4 @@
+using Swarm.Daemon.Projects;
 using Swarm.Linux;
 using Swarm.Model;
 

@@ -1,4 +1,5 @@
-using Swarm.Engine;
+using Swarm.Daemon.State;
+using Swarm.Images;
 
 namespace Swarm.Daemon.Tests;
 

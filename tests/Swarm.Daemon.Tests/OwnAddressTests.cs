@@ -1,3 +1,5 @@
+using Swarm.Daemon.State;
+
 namespace Swarm.Daemon.Tests;
 
 /// <summary>Tests which address a node of a cluster uses to connect to itself.</summary>
@@ -15,7 +17,7 @@ public sealed class OwnAddressTests
         string dialled
     )
     {
-        var record = new Daemon.NodeRecord("n", "c", listen, advertised, "", AdvertiseIsLocal: isLocal);
+        var record = new NodeRecord("n", "c", listen, advertised, "", AdvertiseIsLocal: isLocal);
         Assert.Equal(dialled, record.AddressToDial(advertised));
         Assert.Equal("192.0.2.7:2377", record.AddressToDial("192.0.2.7:2377"));
     }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Swarm.Daemon.Membership;
 
 namespace Swarm.Daemon.Tests;
 

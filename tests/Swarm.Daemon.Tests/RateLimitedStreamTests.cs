@@ -1,4 +1,5 @@
 using System.Threading.RateLimiting;
+using Swarm.Daemon.Images;
 
 namespace Swarm.Daemon.Tests;
 

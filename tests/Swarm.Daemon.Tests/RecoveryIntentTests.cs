@@ -1,3 +1,4 @@
+using Swarm.Daemon.State;
 using Swarm.Testing;
 
 namespace Swarm.Daemon.Tests;

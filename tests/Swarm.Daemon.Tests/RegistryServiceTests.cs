@@ -1,10 +1,10 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Swarm.Daemon.Managers;
 using Swarm.Manager.Tests;
 using Swarm.Model;
 using Swarm.Registry;
-using Swarm.RegistryServer;
 using Swarm.RegistryServer.Content;
 using Swarm.Store;
 using Swarm.Testing;

@@ -1,3 +1,5 @@
+using Swarm.Daemon.Projects;
+
 namespace Swarm.Daemon.Tests;
 
 public sealed class SealedArchiveTests

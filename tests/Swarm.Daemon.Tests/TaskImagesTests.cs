@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Swarm.Engine.Images;
+using Swarm.Daemon.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 using Swarm.Testing;
 

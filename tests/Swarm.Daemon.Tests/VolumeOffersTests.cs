@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
+using Swarm.Daemon.Volumes;
 using Swarm.Rpc;
 using Swarm.Rpc.Volumes;
 

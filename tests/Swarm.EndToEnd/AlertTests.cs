@@ -1,4 +1,5 @@
 using Swarm.EndToEnd.Inventory;
+using Swarm.EndToEnd.Outside;
 
 namespace Swarm.EndToEnd;
 

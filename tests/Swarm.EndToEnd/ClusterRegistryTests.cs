@@ -1,3 +1,4 @@
+using Swarm.Api.Client;
 using Swarm.Api.Wire;
 
 namespace Swarm.EndToEnd;
@@ -68,7 +69,7 @@ public sealed class ClusterRegistryTests(LabFixture lab) : IClassFixture<LabFixt
     {
         const int clusterPort = 2377;
         using var client = lab.Lab.Connect("m1");
-        var refusal = await Assert.ThrowsAsync<Api.Client.EngineClientException>(() =>
+        var refusal = await Assert.ThrowsAsync<EngineClientException>(() =>
             client.EnableRegistryAsync(new RegistrySpec { Port = clusterPort }, LabFixture.Soon())
         );
         Assert.Contains($"does not listen on port {clusterPort}", refusal.Message);

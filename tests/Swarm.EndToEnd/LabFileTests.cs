@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Swarm.Lab;
-using Swarm.Lab.Disks;
 using Swarm.Lab.Nodes;
 using Swarm.Lab.Processes;
 using Swarm.Linux;

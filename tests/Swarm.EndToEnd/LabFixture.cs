@@ -1,4 +1,3 @@
-using Swarm.Api.Client;
 using Swarm.Lab;
 using Swarm.Lab.Nodes;
 using Swarm.Lab.State;

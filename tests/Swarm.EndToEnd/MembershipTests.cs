@@ -1,3 +1,5 @@
+using Swarm.Api.Client;
+
 namespace Swarm.EndToEnd;
 
 /// <summary>Adding, removing and moving managers in a cluster of real processes.</summary>
@@ -151,9 +153,7 @@ public sealed class MembershipTests
         {
             var m2 = (await lab.NodesAsync("m1")).Single(n => n.Description?.Hostname == "m2").ID;
             Assert.Equal(m2, await client.TransferLeadershipAsync(m2, LabFixture.Soon()));
-            var worker = await Assert.ThrowsAsync<Swarm.Api.Client.EngineClientException>(() =>
-                client.TransferLeadershipAsync("w1", LabFixture.Soon())
-            );
+            var worker = await Assert.ThrowsAsync<EngineClientException>(() => client.TransferLeadershipAsync("w1", LabFixture.Soon()));
             Assert.Contains("is not a manager", worker.Message, StringComparison.Ordinal);
         }
 
@@ -233,9 +233,9 @@ public sealed class MembershipTests
         using (var client = lab.Lab.Connect(cut))
         {
             // It does not know what it missed, so it must not answer.
-            var refused = await Assert.ThrowsAsync<Swarm.Api.Client.EngineClientException>(() => client.ServicesAsync(LabFixture.Soon()));
+            var refused = await Assert.ThrowsAsync<EngineClientException>(() => client.ServicesAsync(LabFixture.Soon()));
             Assert.Contains("The swarm does not have a leader.", refused.Message, StringComparison.Ordinal);
-            refused = await Assert.ThrowsAsync<Swarm.Api.Client.EngineClientException>(() => client.NodesAsync(LabFixture.Soon()));
+            refused = await Assert.ThrowsAsync<EngineClientException>(() => client.NodesAsync(LabFixture.Soon()));
             Assert.Contains("The swarm does not have a leader.", refused.Message, StringComparison.Ordinal);
         }
 

@@ -1,4 +1,4 @@
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 using Swarm.Lab;
 using LabApi = Swarm.Lab.Lab;
 

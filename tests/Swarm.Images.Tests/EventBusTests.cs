@@ -1,4 +1,4 @@
-using Swarm.Engine.Events;
+using Swarm.Images.Events;
 
 namespace Swarm.Images.Tests;
 

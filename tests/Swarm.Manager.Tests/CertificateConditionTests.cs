@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Manager.Sites;
+using Swarm.Manager.Features.Sites;
 using Swarm.Manager.Tests.Control;
 using Swarm.Model;
 using Swarm.Store;

@@ -1,11 +1,11 @@
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Allocation;
 using Swarm.Manager.Control;
-using Swarm.Manager.Cron;
+using Swarm.Manager.Features.Cron;
+using Swarm.Manager.Features.Sites;
 using Swarm.Manager.Orchestration;
-using Swarm.Manager.Reaping;
+using Swarm.Manager.Orchestration.Reaping;
 using Swarm.Manager.Scheduling;
-using Swarm.Manager.Sites;
 using Swarm.Model;
 
 namespace Swarm.Manager.Tests;

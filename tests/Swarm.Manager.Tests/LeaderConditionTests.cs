@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Manager.Checkups;
-using Swarm.Manager.Sites;
+using Swarm.Manager.Features.Sites;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Model;
 
 namespace Swarm.Manager.Tests;

@@ -1,8 +1,9 @@
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Allocation;
 using Swarm.Manager.Orchestration;
-using Swarm.Manager.Reaping;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Orchestration.Reaping;
+using Swarm.Manager.Orchestration.Rollout;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Manager.Scheduling;
 using Swarm.Model;
 
@@ -60,7 +61,7 @@ internal sealed class ServiceCluster
     }
 
     /// <summary>Begins a pass whose changes are not committed.</summary>
-    internal Slots.ServicePass NewPass() => new(Loops.View, Service, new(100), new(new Random(1)), new(), default, Loops.Time.GetUtcNow());
+    internal ServicePass NewPass() => new(Loops.View, Service, new(100), new(new Random(1)), new(), default, Loops.Time.GetUtcNow());
 
     /// <summary>Catches up before and after the given time.</summary>
     internal void Pass(TimeSpan time)

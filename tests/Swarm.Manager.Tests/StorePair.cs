@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Store.Consensus.Memory;
 using Swarm.Store.Replication;
 using Swarm.Testing;
+using Swarm.Testing.Consensus;
 
 namespace Swarm.Manager.Tests;
 

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Swarm.Manager.Dispatch;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Membership;
-using Swarm.Manager.Monitoring;
+using Swarm.Manager.Operations.Monitoring;
 using Swarm.Manager.Tests.Membership;
 using Swarm.Model;
 using Swarm.Store;

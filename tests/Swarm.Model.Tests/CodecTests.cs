@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using MessagePack;
-using Swarm.Model;
 
 namespace Swarm.Model.Tests;
 

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Collections.Immutable;
 using System.Reflection;
 using MessagePack;
-using Swarm.Model;
 using Next = Swarm.Model.Tests.NextVersion;
 
 namespace Swarm.Model.Tests;
@@ -13,25 +12,25 @@ namespace Swarm.Model.Tests;
 /// </summary>
 public sealed class MixedVersionTests
 {
-    private static readonly Next.Service Newer = new()
+    private static readonly Model.Tests.NextVersion.Service Newer = new()
     {
         Id = "s1",
-        Spec = new Next.ServiceSpec
+        Spec = new Model.Tests.NextVersion.ServiceSpec
         {
-            Annotations = new Next.Annotations { Name = "web", Icon = [1, 2, 3] },
-            Task = new Next.TaskSpec
+            Annotations = new Model.Tests.NextVersion.Annotations { Name = "web", Icon = [1, 2, 3] },
+            Task = new Model.Tests.NextVersion.TaskSpec
             {
-                Container = new Next.ContainerSpec
+                Container = new Model.Tests.NextVersion.ContainerSpec
                 {
                     Image = "busybox",
-                    Checkpoint = new Next.Checkpoint { Every = TimeSpan.FromSeconds(3) },
+                    Checkpoint = new Model.Tests.NextVersion.Checkpoint { Every = TimeSpan.FromSeconds(3) },
                 },
             },
-            Mode = Next.ServiceMode.Daily,
+            Mode = Model.Tests.NextVersion.ServiceMode.Daily,
             Networks =
             [
-                new Next.NetworkAttachmentConfig { Target = "n1", Bandwidth = 100 },
-                new Next.NetworkAttachmentConfig { Target = "n2", Bandwidth = 200 },
+                new Model.Tests.NextVersion.NetworkAttachmentConfig { Target = "n1", Bandwidth = 100 },
+                new Model.Tests.NextVersion.NetworkAttachmentConfig { Target = "n2", Bandwidth = 200 },
             ],
         },
         Owner = "alice",
@@ -59,7 +58,7 @@ public sealed class MixedVersionTests
                 Task = read.Spec.Task with { Container = read.Spec.Task.Container with { Image = "nginx" } },
             },
         };
-        var back = Codec.Deserialize<Next.Service>(Codec.Serialize(changed));
+        var back = Codec.Deserialize<Model.Tests.NextVersion.Service>(Codec.Serialize(changed));
 
         Assert.True(back.PendingDelete);
         Assert.Equal(9ul, back.Spec.Replicas);
@@ -77,13 +76,16 @@ public sealed class MixedVersionTests
         var read = Codec.Deserialize<Service>(Codec.Serialize(Newer));
 
         Assert.False(Enum.IsDefined(read.Spec.Mode));
-        Assert.Equal(Next.ServiceMode.Daily, Codec.Deserialize<Next.Service>(Codec.Serialize(read with { SpecVersion = 5 })).Spec.Mode);
+        Assert.Equal(
+            Model.Tests.NextVersion.ServiceMode.Daily,
+            Codec.Deserialize<Model.Tests.NextVersion.Service>(Codec.Serialize(read with { SpecVersion = 5 })).Spec.Mode
+        );
     }
 
     [Fact]
     public void Fields_missing_in_an_older_version_s_record_have_their_defaults_in_a_newer_one()
     {
-        var back = Codec.Deserialize<Next.Service>(Codec.Serialize(new Service { Id = "s1" }));
+        var back = Codec.Deserialize<Model.Tests.NextVersion.Service>(Codec.Serialize(new Service { Id = "s1" }));
 
         Assert.Equal("nobody", back.Owner);
         Assert.Null(back.Spec.Task.Container.Checkpoint);
@@ -92,8 +94,8 @@ public sealed class MixedVersionTests
     [Fact]
     public void Records_that_differ_only_in_unknown_fields_are_not_equal()
     {
-        var one = Codec.Deserialize<Annotations>(Codec.Serialize(new Next.Annotations { Name = "web", Icon = [1] }));
-        var other = Codec.Deserialize<Annotations>(Codec.Serialize(new Next.Annotations { Name = "web", Icon = [2] }));
+        var one = Codec.Deserialize<Annotations>(Codec.Serialize(new Model.Tests.NextVersion.Annotations { Name = "web", Icon = [1] }));
+        var other = Codec.Deserialize<Annotations>(Codec.Serialize(new Model.Tests.NextVersion.Annotations { Name = "web", Icon = [2] }));
 
         Assert.NotEqual(one, other with { Labels = one.Labels });
         Assert.Equal(one, Codec.Deserialize<Annotations>(Codec.Serialize(one)) with { Labels = one.Labels });
@@ -103,7 +105,9 @@ public sealed class MixedVersionTests
     [Fact]
     public void Unknown_fields_are_never_printed()
     {
-        var secret = Codec.Deserialize<Annotations>(Codec.Serialize(new Next.Annotations { Name = "web", Icon = "hunter2"u8.ToArray() }));
+        var secret = Codec.Deserialize<Annotations>(
+            Codec.Serialize(new Model.Tests.NextVersion.Annotations { Name = "web", Icon = "hunter2"u8.ToArray() })
+        );
 
         Assert.Contains("1 fields of a newer version", secret.ToString(), StringComparison.Ordinal);
         Assert.DoesNotContain("hunter2", secret.ToString(), StringComparison.Ordinal);

@@ -1,8 +1,8 @@
-using Swarm.Engine;
-using Swarm.Engine.Build;
-using Swarm.Engine.Build.Checks;
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Builder;
+using Swarm.Builder.Checks;
 using Swarm.Engine.Containers.Wire;
+using Swarm.Images;
+using Swarm.Images.Dockerfiles;
 
 namespace Swarm.Parsers.Tests;
 

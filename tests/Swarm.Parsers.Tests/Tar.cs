@@ -1,5 +1,5 @@
 using System.Text;
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 
 namespace Swarm.Parsers.Tests;
 

@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Swarm.Manager.Features.Sites;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Sites;
 using Swarm.Model;
 using Swarm.Store;
 using static Swarm.Proxy.Tests.ProxyRig;

@@ -1,4 +1,4 @@
-using Swarm.Security;
+using Swarm.Security.Certificates;
 
 namespace Swarm.Proxy.Tests;
 

@@ -2,9 +2,9 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Manager.Checkups;
-using Swarm.Manager.Sites;
-using Swarm.Manager.Sites.Acme;
+using Swarm.Manager.Features.Sites;
+using Swarm.Manager.Features.Sites.Acme;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Model;
 using Swarm.Store;
 

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 
 namespace Swarm.Proxy.Tests;
 

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Manager.Sites;
-using Swarm.Manager.Sites.Acme;
+using Swarm.Manager.Features.Sites;
+using Swarm.Manager.Features.Sites.Acme;
 using Swarm.Model;
 using Swarm.Store;
 

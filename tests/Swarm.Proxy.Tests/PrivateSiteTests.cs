@@ -4,7 +4,7 @@ using System.Net.WebSockets;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Swarm.Manager.Sites;
+using Swarm.Manager.Features.Sites;
 using Swarm.Model;
 using Swarm.Proxy.Access;
 using static Swarm.Proxy.Tests.ProxyRig;

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Swarm.Model;
+using Swarm.Rpc.Images;
 
 namespace Swarm.Proxy.Tests;
 
@@ -27,7 +28,7 @@ internal sealed class ProxyRig : IAsyncDisposable
     };
     private volatile ImmutableDictionary<string, NetworkTable> _tables = ImmutableDictionary<string, NetworkTable>.Empty;
 
-    internal ProxyRig(TimeProvider time, Rpc.Images.IUpdateHooks? hooks = null, long memory = 1L << 30)
+    internal ProxyRig(TimeProvider time, IUpdateHooks? hooks = null, long memory = 1L << 30)
     {
         Host = new ProxyHost(() => _tables, _ => { }, new ProxyTraffic())
         {

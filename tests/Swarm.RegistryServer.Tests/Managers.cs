@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Swarm.Manager.Membership.Certificates;
 using Swarm.Manager.Registry;
 using Swarm.Model;
 using Swarm.Registry;
@@ -10,6 +11,7 @@ using Swarm.Rpc;
 using Swarm.Rpc.Images;
 using Swarm.Security;
 using Swarm.Security.Audit;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
 namespace Swarm.RegistryServer.Tests;
@@ -182,7 +184,7 @@ internal sealed class Managers : IRegistryPeers, IAsyncDisposable
                 id,
                 Store,
                 storage,
-                new Manager.Certificates.ManagerCertificate(Store, id, cluster => cluster.Registry?.Names, Time).Options,
+                new ManagerCertificate(Store, id, cluster => cluster.Registry?.Names, Time).Options,
                 Time,
                 NullLoggerFactory.Instance,
                 CancellationToken.None

@@ -11,6 +11,8 @@ using Swarm.Rpc.Consensus;
 using Swarm.Rpc.Hosting;
 using Swarm.Rpc.Wire;
 using Swarm.Security;
+using Swarm.Security.Certificates;
+using Swarm.Security.Tls;
 
 namespace Swarm.Rpc.Tests;
 

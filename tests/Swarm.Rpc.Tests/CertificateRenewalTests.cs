@@ -5,6 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 using Swarm.Model;
 using Swarm.Rpc.Certificates;
 using Swarm.Security;
+using Swarm.Security.Certificates;
 
 namespace Swarm.Rpc.Tests;
 

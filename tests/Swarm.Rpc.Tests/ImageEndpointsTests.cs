@@ -6,7 +6,7 @@ using Swarm.Model;
 using Swarm.Rpc.Clients;
 using Swarm.Rpc.Hosting;
 using Swarm.Rpc.Images;
-using Swarm.Security;
+using Swarm.Security.Tls;
 
 namespace Swarm.Rpc.Tests;
 

@@ -7,6 +7,8 @@ using Swarm.Rpc.Clients;
 using Swarm.Rpc.Dispatch;
 using Swarm.Rpc.Wire;
 using Swarm.Security;
+using Swarm.Security.Certificates;
+using Swarm.Security.Tokens;
 
 namespace Swarm.Rpc.Tests;
 

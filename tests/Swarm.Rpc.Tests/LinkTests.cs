@@ -3,7 +3,8 @@ using Swarm.Model;
 using Swarm.Rpc.Clients;
 using Swarm.Rpc.Consensus;
 using Swarm.Rpc.Hosting;
-using Swarm.Security;
+using Swarm.Security.Certificates;
+using Swarm.Security.Tls;
 
 namespace Swarm.Rpc.Tests;
 

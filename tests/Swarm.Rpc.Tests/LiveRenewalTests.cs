@@ -4,7 +4,7 @@ using Swarm.Model;
 using Swarm.Rpc.Certificates;
 using Swarm.Rpc.Dispatch;
 using Swarm.Rpc.Wire;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 
 namespace Swarm.Rpc.Tests;
 

@@ -8,6 +8,7 @@ using Swarm.Rpc.Dispatch;
 using Swarm.Rpc.Hosting;
 using Swarm.Rpc.Images;
 using Swarm.Rpc.Membership;
+using Swarm.Rpc.Volumes;
 using Swarm.Rpc.Work;
 using Swarm.Security;
 
@@ -47,7 +48,7 @@ internal sealed class RecordingServices : IDispatcher, INodeCa, IMembership, INo
             CheckDeparture = (nodeId, _) =>
             {
                 Calls.Enqueue(("CheckDeparture", nodeId));
-                return Task.FromResult(new Swarm.Rpc.Volumes.DepartureResponse());
+                return Task.FromResult(new DepartureResponse());
             },
             UpdateHooks = this,
             RegistryStorage = this,

@@ -9,6 +9,7 @@ using Swarm.Rpc.Hosting;
 using Swarm.Rpc.Membership;
 using Swarm.Rpc.Wire;
 using Swarm.Security;
+using Swarm.Security.Certificates;
 
 namespace Swarm.Rpc.Tests;
 

@@ -4,6 +4,7 @@ using Swarm.Model;
 using Swarm.Rpc.Clients;
 using Swarm.Rpc.Hosting;
 using Swarm.Security;
+using Swarm.Security.Certificates;
 
 namespace Swarm.Rpc.Tests;
 

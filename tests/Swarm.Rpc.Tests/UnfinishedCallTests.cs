@@ -8,7 +8,7 @@ using Swarm.Rpc.Clients;
 using Swarm.Rpc.Consensus;
 using Swarm.Rpc.Hosting;
 using Swarm.Rpc.Wire;
-using Swarm.Security;
+using Swarm.Security.Tls;
 using Marshallers = Swarm.Rpc.Wire.Marshallers;
 
 namespace Swarm.Rpc.Tests;

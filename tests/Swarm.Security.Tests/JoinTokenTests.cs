@@ -1,4 +1,5 @@
 using CsCheck;
+using Swarm.Security.Tokens;
 
 namespace Swarm.Security.Tests;
 

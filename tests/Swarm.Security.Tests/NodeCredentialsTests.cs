@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Swarm.Model;
+using Swarm.Security.Certificates;
 
 namespace Swarm.Security.Tests;
 

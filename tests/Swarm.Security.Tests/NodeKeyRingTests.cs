@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
 using Swarm.Model;
+using Swarm.Security.Certificates;
+using Swarm.Security.Keys;
 
 namespace Swarm.Security.Tests;
 

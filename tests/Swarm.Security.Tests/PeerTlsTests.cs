@@ -4,6 +4,8 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Model;
+using Swarm.Security.Certificates;
+using Swarm.Security.Tls;
 
 namespace Swarm.Security.Tests;
 

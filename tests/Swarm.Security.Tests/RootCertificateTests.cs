@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Model;
+using Swarm.Security.Certificates;
 
 namespace Swarm.Security.Tests;
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Swarm.Model;
+using Swarm.Security.Certificates;
 
 namespace Swarm.Security.Tests;
 

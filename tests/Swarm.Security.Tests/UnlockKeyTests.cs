@@ -1,3 +1,5 @@
+using Swarm.Security.Keys;
+
 namespace Swarm.Security.Tests;
 
 public sealed class UnlockKeyTests

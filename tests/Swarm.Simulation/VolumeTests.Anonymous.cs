@@ -1,4 +1,5 @@
-using Swarm.Manager.Volumes;
+using Swarm.Manager.Control;
+using Swarm.Manager.Features.Volumes;
 using Swarm.Model;
 using Swarm.Simulation.World;
 
@@ -125,7 +126,7 @@ public sealed partial class VolumeTests
         RunWithRow();
         Ask(() => Control.RemoveAsync("shop_db", default));
         var again = Store with { Task = Store.Task with { Container = new() { Image = image } } };
-        Assert.Equal(continues, Manager.Control.Inheritance.Notices(View, again).Any());
+        Assert.Equal(continues, Inheritance.Notices(View, again).Any());
 
         Ask(() => Control.CreateAsync(again, default));
         Settle();

@@ -1,8 +1,8 @@
-using Swarm.Manager.Backup;
 using Swarm.Manager.Control;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Volumes;
-using Swarm.Manager.Volumes.Moves;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Features.Volumes.Moves;
+using Swarm.Manager.Operations.Backup;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Volumes;

@@ -1,5 +1,5 @@
-using Swarm.Manager.Requests;
-using Swarm.Manager.Volumes.Moves;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Volumes.Moves;
 using static Swarm.Simulation.World.VolumeWorkload;
 
 namespace Swarm.Simulation;

@@ -1,6 +1,6 @@
 using Swarm.Manager.Control;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Volumes.Moves;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Volumes.Moves;
 using Swarm.Model;
 using static Swarm.Simulation.World.VolumeWorkload;
 

@@ -1,7 +1,7 @@
-using Swarm.Manager.Checkups;
-using Swarm.Manager.Control;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Volumes;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Inventory;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Model;
 using Swarm.Rpc.Volumes;
 using Swarm.Simulation.Checks;
@@ -254,7 +254,7 @@ public sealed partial class VolumeTests
         Run(Db);
 
         Assert.Equal([(home.Id, "current"), ("node3", "diverged")], VolumeStatus.Of(View).Select(one => (one.Node, one.State)));
-        Assert.Contains("local volume data of service db", Assert.Single(Manager.Inventory.Departures.WarningsOf(View, "node3")));
+        Assert.Contains("local volume data of service db", Assert.Single(Departures.WarningsOf(View, "node3")));
     }
 
     [Fact]

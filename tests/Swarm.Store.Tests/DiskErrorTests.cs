@@ -1,4 +1,5 @@
 using Swarm.Linux;
+using Swarm.Store.Consensus.Raft;
 using Swarm.Store.Consensus.Raft.Disk;
 
 namespace Swarm.Store.Tests;
@@ -190,8 +191,8 @@ public sealed class DiskErrorTests
 
         private async Task VoteAsync(LogFixture fixture, string candidate)
         {
-            await fixture.CoreView.UpdateVotedForAsync(Consensus.Raft.NodeEndPoint.MemberIdOf(candidate));
-            _vote = Consensus.Raft.MemberBytes.Of(candidate);
+            await fixture.CoreView.UpdateVotedForAsync(NodeEndPoint.MemberIdOf(candidate));
+            _vote = MemberBytes.Of(candidate);
         }
 
         private async Task AppendAsync(LogFixture fixture, long index, params long[] terms)

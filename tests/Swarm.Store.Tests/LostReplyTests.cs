@@ -1,8 +1,8 @@
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Model;
 using Swarm.Store.Consensus;
-using Swarm.Store.Consensus.Memory;
 using Swarm.Store.Replication;
+using Swarm.Testing.Consensus;
 
 namespace Swarm.Store.Tests;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Store.Consensus.Memory;
 using Swarm.Store.Replication;
+using Swarm.Testing.Consensus;
 
 namespace Swarm.Store.Tests;
 

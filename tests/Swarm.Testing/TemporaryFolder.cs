@@ -1,3 +1,5 @@
+using Swarm.Images.Archives;
+
 namespace Swarm.Testing;
 
 /// <summary>A temporary directory on a real file system, as overlayfs and file capabilities require.</summary>
@@ -15,5 +17,5 @@ public sealed class TemporaryFolder : IDisposable
 
     public string Make(string name) => Directory.CreateDirectory(this[name]).FullName;
 
-    public void Dispose() => Swarm.Engine.Archives.Tree.Delete(Path);
+    public void Dispose() => Tree.Delete(Path);
 }

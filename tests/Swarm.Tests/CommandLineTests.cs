@@ -1,4 +1,4 @@
-using Swarm.Commands;
+using Swarm.Daemon.Options;
 
 namespace Swarm.Tests;
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using Swarm.Architecture.Tests;
 using Swarm.Cli;
+using Swarm.Cli.OwnCommands;
 using Swarm.Commands.Text;
 
 namespace Swarm.Tests;
@@ -66,7 +67,7 @@ public sealed class CommandsPageTests
 
     private static IEnumerable<CommandManual> OwnCommands() =>
         SwarmCommandLine
-            .Build(new Commands.Cli(TextWriter.Null, TextWriter.Null, TimeProvider.System))
+            .Build(new CliContext(TextWriter.Null, TextWriter.Null, TimeProvider.System))
             .Root.Subcommands.Where(command => !command.Hidden)
             .Select(Manuals.Of);
 

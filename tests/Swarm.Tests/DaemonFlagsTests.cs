@@ -1,4 +1,5 @@
-using Swarm.Commands;
+using Swarm.Commands.Daemon;
+using Swarm.Daemon.Options;
 
 namespace Swarm.Tests;
 

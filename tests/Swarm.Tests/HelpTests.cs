@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Swarm.Cli.OwnCommands;
 using Swarm.Commands;
 using Swarm.Commands.Text;
 
@@ -52,7 +53,7 @@ public sealed class HelpTests
     [Fact]
     public void Every_command_has_examples_that_parse()
     {
-        var (root, passThrough) = SwarmCommandLine.Build(new Swarm.Commands.Cli(TextWriter.Null, TextWriter.Null, TimeProvider.System));
+        var (root, passThrough) = SwarmCommandLine.Build(new CliContext(TextWriter.Null, TextWriter.Null, TimeProvider.System));
         Assert.All(root.Subcommands.Where(command => command.Name != "daemon").SelectMany(WithSubcommands), command =>
         {
             var examples = Manuals.Of(command).Examples;

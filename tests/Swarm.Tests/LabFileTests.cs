@@ -1,6 +1,7 @@
 using Swarm.Commands.Labs;
 using Swarm.Compose;
 using Swarm.Compose.Tree;
+using Swarm.Engine.Configuration;
 using Swarm.Lab.Network;
 using Swarm.Lab.State;
 using Swarm.Lab.Tests;
@@ -41,7 +42,7 @@ public sealed class LabFileTests
             DiskBytes = 256 << 20,
             ClockLibrary = "/lib/clock.so",
             Ports = [new(8080, 80)],
-            Folders = [Swarm.Engine.Configuration.BindFolder.Parse("/data:/srv/data:ro")],
+            Folders = [BindFolder.Parse("/data:/srv/data:ro")],
             Images = ["shop:1.0"],
             Online = true,
             Internet = true,

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Swarm.Cli.OwnCommands;
 using Swarm.Commands.Labs;
 using Swarm.Lab;
 using Swarm.Lab.State;
@@ -112,7 +113,7 @@ public sealed class LabUseTests : IDisposable
 
     private Task<int> RunAsync(string typed, string? dockerHost = null, bool isRoot = true)
     {
-        var cli = new Swarm.Commands.Cli(_output, _error, TimeProvider.System) { IsExpected = e => e is LabException };
+        var cli = new CliContext(_output, _error, TimeProvider.System) { IsExpected = e => e is LabException };
         var context = new LabContext(cli, _folders.Host)
         {
             DockerHost = dockerHost,

@@ -1,5 +1,5 @@
 using Swarm.Api.Client;
-using Swarm.Commands.Text;
+using Swarm.Cli.OwnCommands;
 
 namespace Swarm.Tests;
 

@@ -2,8 +2,10 @@ using System.CommandLine;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using Swarm.Commands.Backups;
-using Swarm.Daemon;
+using Swarm.Cli.OwnCommands;
+using Swarm.Cli.OwnCommands.Backups;
+using Swarm.Commands.Labs;
+using Swarm.Daemon.Logging;
 
 namespace Swarm.Tests;
 
@@ -70,7 +72,7 @@ public sealed class UserFileTests : IDisposable
     public void Lab_file_that_is_not_UTF8_is_refused()
     {
         File.WriteAllText(_file, "managers: 1\nlabels: {m1: {city: Köln}}\n", Encoding.Latin1);
-        var refusal = Assert.ThrowsAny<IOException>(() => Swarm.Commands.Labs.LabFileCommands.Read(_file));
+        var refusal = Assert.ThrowsAny<IOException>(() => LabFileCommands.Read(_file));
         Assert.StartsWith($"{_file}:2: invalid UTF-8", refusal.Message);
     }
 
@@ -78,7 +80,7 @@ public sealed class UserFileTests : IDisposable
     public async Task Passphrase_that_is_not_UTF8_makes_no_backup_but_opens_an_old_one()
     {
         File.WriteAllText(_file, "grüße\n", Encoding.Latin1);
-        var arguments = new BackupArguments(new Swarm.Commands.Cli(TextWriter.Null, _error, TimeProvider.System));
+        var arguments = new BackupArguments(new CliContext(TextWriter.Null, _error, TimeProvider.System));
         var parsed = new Command("backup") { arguments.PassphraseFile }.Parse(["--passphrase-file", _file]);
 
         var refusal = await Assert.ThrowsAnyAsync<IOException>(() => arguments.PassphraseAsync(parsed, isNew: true, default));

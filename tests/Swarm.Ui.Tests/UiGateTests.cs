@@ -1,4 +1,4 @@
-using Swarm.Manager.Ui;
+using Swarm.Manager.Operations.Ui;
 
 namespace Swarm.Ui.Tests;
 

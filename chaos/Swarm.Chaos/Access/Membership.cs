@@ -1,7 +1,7 @@
 using System.Net;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 using Swarm.Lab.Nodes;
 using Task = System.Threading.Tasks.Task;
 

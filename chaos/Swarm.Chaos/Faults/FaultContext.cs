@@ -1,5 +1,6 @@
 using Swarm.Chaos.Access;
 using Swarm.Chaos.Stacks;
+using Swarm.Lab.Network;
 using Swarm.Lab.Nodes;
 using LabApi = Swarm.Lab.Lab;
 
@@ -38,7 +39,7 @@ public sealed class FaultContext(ClusterAccess cluster, Claims claims, FaultSpec
 
     /// <summary>The ends of the lab's network from which the clients of an application come.</summary>
     internal IEnumerable<string> Clients =>
-        stack is null ? [] : Lab.Record.Nodes.Select(node => node.Name).Except(cluster.Nodes).Append(Swarm.Lab.Network.Cut.Outside);
+        stack is null ? [] : Lab.Record.Nodes.Select(node => node.Name).Except(cluster.Nodes).Append(Cut.Outside);
 
     /// <summary>The names that this fault has claimed.</summary>
     public IReadOnlyList<string> Claimed => _claimed;

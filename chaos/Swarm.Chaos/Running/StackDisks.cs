@@ -1,7 +1,7 @@
 using Swarm.Chaos.Access;
 using Swarm.Chaos.Faults;
 using Swarm.Chaos.Scenarios;
-using Swarm.Engine.Layers;
+using Swarm.Images.Layers;
 
 namespace Swarm.Chaos.Running;
 

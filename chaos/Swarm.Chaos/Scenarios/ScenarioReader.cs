@@ -2,7 +2,7 @@ using Swarm.Chaos.Faults;
 using Swarm.Chaos.Probes;
 using Swarm.Chaos.Stores;
 using Swarm.Chaos.Yaml;
-using Swarm.Engine.Configuration;
+using Swarm.Linux;
 
 namespace Swarm.Chaos.Scenarios;
 

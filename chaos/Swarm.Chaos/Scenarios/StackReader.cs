@@ -1,5 +1,4 @@
 using Swarm.Chaos.Probes;
-using Swarm.Chaos.Stacks;
 using Swarm.Chaos.Stores;
 using Swarm.Chaos.Yaml;
 using Swarm.Compose;

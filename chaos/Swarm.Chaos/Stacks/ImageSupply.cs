@@ -84,7 +84,7 @@ public sealed class ImageSupply(Stack stack, IReadOnlyList<string> archives, Fun
                 }
             }
         }
-        catch (Exception e) when (e is EngineClientException or EngineUnreachableException or LabException or Engine.EngineException)
+        catch (Exception e) when (e is EngineClientException or EngineUnreachableException or LabException or Images.EngineException)
         {
             throw new RunException($"cannot load the images of the stack: {e.Message}", e);
         }

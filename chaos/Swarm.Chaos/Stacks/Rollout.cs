@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Chaos.Access;
 using Task = System.Threading.Tasks.Task;

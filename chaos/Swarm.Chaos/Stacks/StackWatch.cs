@@ -122,7 +122,7 @@ public sealed class StackWatch(ClusterAccess cluster, IReadOnlyDictionary<string
     internal IReadOnlyDictionary<string, int> Enough { get; init; } = new Dictionary<string, int>();
 
     /// <summary>The manager that has responded last.</summary>
-    internal Api.Client.EngineClient Manager => cluster.Client(_responsive ?? cluster.Managers[0]);
+    internal EngineClient Manager => cluster.Client(_responsive ?? cluster.Managers[0]);
 
     /// <summary>The services by their IDs.</summary>
     internal IReadOnlyDictionary<string, StackService> Expected => _services;

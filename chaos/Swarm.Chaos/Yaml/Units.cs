@@ -1,5 +1,6 @@
 using System.Globalization;
 using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.Chaos.Yaml;
 

@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Wire;
-using Swarm.Engine;
-using Swarm.Manager.Alerts;
+using Swarm.Images;
+using Swarm.Manager.Operations.Alerts;
 using Swarm.Store;
 
 namespace Swarm.Api.Alerts;

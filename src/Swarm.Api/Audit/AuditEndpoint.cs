@@ -4,8 +4,8 @@ using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Wire;
-using Swarm.Engine;
-using Swarm.Manager.Monitoring;
+using Swarm.Images;
+using Swarm.Manager.Operations.Monitoring;
 using Swarm.Model;
 using Swarm.Security.Audit;
 

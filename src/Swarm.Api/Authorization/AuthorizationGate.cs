@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Swarm.Api.Http;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.Api.Authorization;
 

@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Swarm.Api.Client;
-using Swarm.Api.Http;
 using Swarm.Linux;
 
 namespace Swarm.Api.Authorization;

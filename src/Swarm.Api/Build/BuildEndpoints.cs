@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Images;
-using Swarm.Engine;
-using Swarm.Engine.Build;
+using Swarm.Builder;
+using Swarm.Images;
 
 namespace Swarm.Api.Build;
 

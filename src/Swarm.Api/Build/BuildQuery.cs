@@ -3,10 +3,10 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http;
 using Swarm.Api.Http;
-using Swarm.Engine;
-using Swarm.Engine.Build;
+using Swarm.Builder;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.Api.Build;
 

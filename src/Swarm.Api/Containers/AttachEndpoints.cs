@@ -3,9 +3,9 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
-using Swarm.Engine;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Logs;
+using Swarm.Images;
 
 namespace Swarm.Api.Containers;
 

@@ -3,11 +3,11 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
-using Swarm.Engine;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Images;
 using Swarm.Engine.Records;
+using Swarm.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.Api.Containers;
 

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Swarm.Api.Http;
-using Swarm.Engine;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Records;
+using Swarm.Images;
 
 namespace Swarm.Api.Containers;
 
@@ -49,10 +49,7 @@ internal static class ContainerFilter
                 && filters.Exact("status", status)
                 && filters.Exact("health", container.Health?.Status ?? "none")
                 && (published is null || (container.Network?.Ports.Any(p => published.Contains((p.HostPort, p.Protocol))) ?? false))
-                && (
-                    exposed is null
-                    || (record.Config.ExposedPorts?.Keys.Any(k => exposed.Contains(Engine.Containers.PortRequests.Parse(k))) ?? false)
-                )
+                && (exposed is null || (record.Config.ExposedPorts?.Keys.Any(k => exposed.Contains(PortRequests.Parse(k))) ?? false))
                 && (exited.Count == 0 || (exited.Contains(state.ExitCode) && !state.IsRunning && state.FinishedAt is not null))
                 && (
                     !filters.Has("ancestor")

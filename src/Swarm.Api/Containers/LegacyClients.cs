@@ -1,7 +1,7 @@
 using Swarm.Api.Http;
 using Swarm.Api.Networks;
-using Swarm.Engine;
 using Swarm.Engine.Containers.Wire;
+using Swarm.Images;
 
 namespace Swarm.Api.Containers;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Swarm.Api.Http;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.Api.Containers;
 

@@ -3,10 +3,10 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Images;
-using Swarm.Engine;
-using Swarm.Engine.Build;
+using Swarm.Builder;
 using Swarm.Engine.Containers;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.Api.Daemon;
 
@@ -94,7 +94,7 @@ public static class DiskUsageEndpoint
         return [.. summaries.Select(image => LegacyImageClients.Adapt(image, version))];
     }
 
-    private static BuildCacheRecord ToWire(Engine.Build.BuildCacheRecord record) =>
+    private static BuildCacheRecord ToWire(Builder.BuildCacheRecord record) =>
         new()
         {
             ID = record.Id,

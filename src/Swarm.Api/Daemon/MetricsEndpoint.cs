@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Metrics;
-using Swarm.Engine.Events;
+using Swarm.Images.Events;
 
 namespace Swarm.Api.Daemon;
 

@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Wire;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.Api.Daemon;
 

@@ -2,9 +2,10 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
-using Swarm.Engine;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Events;
+using Swarm.Images;
+using Swarm.Images.Events;
 
 namespace Swarm.Api.Events;
 

@@ -3,10 +3,10 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Containers;
 using Swarm.Api.Http;
-using Swarm.Engine;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Exec;
 using Swarm.Engine.Shim;
+using Swarm.Images;
 
 namespace Swarm.Api.Exec;
 

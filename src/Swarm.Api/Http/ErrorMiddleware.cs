@@ -1,8 +1,8 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
-using Swarm.Engine;
+using Swarm.Images;
 using Swarm.Linux;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Store;
 
 namespace Swarm.Api.Http;

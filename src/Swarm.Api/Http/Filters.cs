@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
-using Swarm.Engine;
 using Swarm.Engine.Containers;
+using Swarm.Images;
 
 namespace Swarm.Api.Http;
 

@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.Api.Http;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.Api.Http;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.Api.Http;
 

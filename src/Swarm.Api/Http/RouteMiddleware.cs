@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.Api.Http;
 

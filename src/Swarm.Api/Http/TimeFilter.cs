@@ -1,5 +1,5 @@
 using System.Globalization;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.Api.Http;
 

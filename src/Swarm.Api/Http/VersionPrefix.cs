@@ -1,5 +1,5 @@
 using Microsoft.AspNetCore.Http;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.Api.Http;
 

@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Swarm.Api.Http;
-using Swarm.Engine;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.Api.Images;
 

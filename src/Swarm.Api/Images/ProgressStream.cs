@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Http;
 using Swarm.Api.Http;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.Api.Images;
 

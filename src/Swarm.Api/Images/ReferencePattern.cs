@@ -1,4 +1,4 @@
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Images.Dockerfiles;
 
 namespace Swarm.Api.Images;
 

@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Swarm.Api.Http;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.Api.Images;
 

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Wire;
-using Swarm.Manager.Backup;
+using Swarm.Manager.Operations.Backup;
 
 namespace Swarm.Api.Membership;
 

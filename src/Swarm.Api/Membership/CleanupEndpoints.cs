@@ -3,8 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Wire;
-using Swarm.Engine;
-using Swarm.Manager.Requests;
+using Swarm.Images;
 
 namespace Swarm.Api.Membership;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Swarm.Engine;
-using Swarm.Manager.Certificates;
+using Swarm.Images;
+using Swarm.Manager.Membership.Certificates;
 using Swarm.Model;
 using Swarm.Store;
 using static Swarm.Api.Wire.WireValues;

@@ -1,6 +1,6 @@
-using Swarm.Engine;
 using Swarm.Engine.Containers;
-using Swarm.Manager.Certificates;
+using Swarm.Images;
+using Swarm.Manager.Membership.Certificates;
 using Swarm.Model;
 using static Swarm.Api.Wire.WireValues;
 

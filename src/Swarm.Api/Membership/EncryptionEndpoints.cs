@@ -3,9 +3,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Wire;
-using Swarm.Engine;
-using Swarm.Manager.Networks;
-using Swarm.Manager.Requests;
+using Swarm.Images;
+using Swarm.Manager.Allocation.Networks;
 using Swarm.Model;
 
 namespace Swarm.Api.Membership;

@@ -1,4 +1,4 @@
-using Swarm.Engine;
+using Swarm.Images;
 using Swarm.Manager.Allocation;
 using Swarm.Manager.Control;
 using Swarm.Model;

@@ -1,12 +1,13 @@
-using Swarm.Engine;
-using Swarm.Manager.Backup;
-using Swarm.Manager.Certificates;
+using Swarm.Images;
 using Swarm.Manager.Control;
-using Swarm.Manager.Cron;
-using Swarm.Manager.Logs;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Cron;
+using Swarm.Manager.Features.Updates;
+using Swarm.Manager.Membership.Certificates;
+using Swarm.Manager.Operations.Backup;
+using Swarm.Manager.Operations.Checkups;
+using Swarm.Manager.Operations.Logs;
 using Swarm.Manager.Registry;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Updates;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -105,13 +106,13 @@ public sealed class ManagerAccess(
             _ => Worker,
         };
 
-    internal string? TroubleOf(StoreView view, Service service) => Manager.Checkups.ServiceTrouble.TextOf(view, service, view.Now);
+    internal string? TroubleOf(StoreView view, Service service) => ServiceTrouble.TextOf(view, service, view.Now);
 
-    /// <inheritdoc cref="Manager.Images.ClusterImages.PinAsync"/>
+    /// <inheritdoc cref="Manager.Operations.Images.ClusterImages.PinAsync"/>
     internal Task<ServiceSpec> PinImageAsync(ServiceSpec spec, ServiceSpec? before, CancellationToken cancellation) =>
         node.Tasks?.Images.PinAsync(spec, NodeId, before, cancellation) ?? Task.FromResult(spec);
 
-    /// <inheritdoc cref="Manager.Images.ClusterImages.PinsAsync"/>
+    /// <inheritdoc cref="Manager.Operations.Images.ClusterImages.PinsAsync"/>
     internal Task<bool> PinsImageAsync(string tag, CancellationToken cancellation) =>
         node.Tasks?.Images.PinsAsync(tag, NodeId, cancellation) ?? Task.FromResult(false);
 

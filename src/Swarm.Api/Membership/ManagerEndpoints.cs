@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Wire;
-using Swarm.Engine;
-using Swarm.Manager.Requests;
+using Swarm.Images;
+using Swarm.Manager.Control.Requests;
 
 namespace Swarm.Api.Membership;
 

@@ -1,6 +1,6 @@
 using Swarm.Api.Services;
-using Swarm.Manager.Monitoring;
-using Swarm.Manager.Scaling;
+using Swarm.Manager.Features.Scaling;
+using Swarm.Manager.Operations.Monitoring;
 using Swarm.Model;
 using Swarm.Store;
 using Swarm.Store.Replication;

@@ -1,5 +1,5 @@
 using Swarm.Engine.Containers;
-using Swarm.Manager.Monitoring;
+using Swarm.Manager.Operations.Monitoring;
 using Swarm.Model;
 
 namespace Swarm.Api.Metrics;

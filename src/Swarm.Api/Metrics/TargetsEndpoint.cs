@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
-using Swarm.Engine;
+using Swarm.Images;
 using Swarm.Model;
 using Swarm.Store;
 

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
 using Swarm.Api.Wire;
-using Swarm.Manager.Control;
 using Swarm.Model;
 using Swarm.Store;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Swarm.Api.Membership;
 using Swarm.Api.Wire;
-using Swarm.Engine;
+using Swarm.Images;
 using Swarm.Model;
 using Swarm.Store;
 using static Swarm.Api.Wire.WireValues;

@@ -4,8 +4,8 @@ using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Wire;
-using Swarm.Engine;
-using Swarm.Manager.Requests;
+using Swarm.Images;
+using Swarm.Manager.Control.Requests;
 using Swarm.Store;
 
 namespace Swarm.Api.Networks;

@@ -4,10 +4,10 @@ using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Wire;
-using Swarm.Engine;
+using Swarm.Images;
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Inventory;
-using Swarm.Manager.Load;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Operations.Load;
 
 namespace Swarm.Api.Nodes;
 

@@ -1,7 +1,7 @@
 using Swarm.Api.Membership;
 using Swarm.Api.Services;
-using Swarm.Engine;
-using Swarm.Manager.Sites;
+using Swarm.Images;
+using Swarm.Manager.Features.Sites;
 using Swarm.Model;
 using Swarm.Store;
 using static Swarm.Api.Wire.WireValues;

@@ -2,9 +2,10 @@ using Swarm.Api.Nodes;
 using Swarm.Api.Services;
 using Swarm.Api.Volumes;
 using Swarm.Manager.Control;
-using Swarm.Manager.Load;
-using Swarm.Manager.Scaling;
-using Swarm.Manager.Volumes;
+using Swarm.Manager.Features.Scaling;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Operations.Load;
+using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -103,7 +104,7 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
 
     private string? UpdateNote(Service service, ulong desired)
     {
-        if (Manager.Rollout.RollingUpdate.Unfinished(service) is null)
+        if (RollingUpdate.Unfinished(service) is null)
         {
             return service is { UpdateStatus.State: UpdateState.RollbackCompleted, Update.Cause: not UpdateCause.None }
                 ? "the last update was rolled back"

@@ -4,9 +4,9 @@ using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Wire;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Timing;
-using Swarm.Manager.Updates;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Updates;
+using Swarm.Manager.Labels;
 
 namespace Swarm.Api.Services;
 

@@ -1,4 +1,4 @@
-using Swarm.Engine;
+using Swarm.Images;
 using Swarm.Model;
 using static Swarm.Api.Wire.WireValues;
 

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Wire;
-using Swarm.Manager.Cron;
+using Swarm.Manager.Features.Cron;
 
 namespace Swarm.Api.Services;
 

@@ -5,10 +5,11 @@ using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Wire;
-using Swarm.Engine;
+using Swarm.Images;
 using Swarm.Manager.Control;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.History;
+using Swarm.Manager.Migrations;
 
 namespace Swarm.Api.Services;
 

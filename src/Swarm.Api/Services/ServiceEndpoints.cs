@@ -6,13 +6,14 @@ using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Networks;
 using Swarm.Api.Wire;
-using Swarm.Engine;
+using Swarm.Images;
+using Swarm.Manager.Allocation;
 using Swarm.Manager.Control;
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Features;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Sites;
-using Swarm.Manager.Updates;
-using Swarm.Manager.Volumes.Moves;
+using Swarm.Manager.Features.Sites;
+using Swarm.Manager.Features.Updates;
+using Swarm.Manager.Features.Volumes.Moves;
 
 namespace Swarm.Api.Services;
 
@@ -194,7 +195,7 @@ public static class ServiceEndpoints
             .Warnings(spec, before)
             .OfType<string>()
             .Concat(before is null ? Inheritance.Notices(view, spec) : [])
-            .Concat(Manager.Allocation.GuardedPorts.Notices(view.Nodes, spec, before))
+            .Concat(GuardedPorts.Notices(view.Nodes, spec, before))
             .Concat(DataRisks.Of(view, spec).Select(risk => risk.Printable()).Select(risk => $"{risk.Message}: {risk.Remedy}"));
 
     /// <summary>Tells clients that the managers add the digest to a tag, so that they need not ask its registry.</summary>

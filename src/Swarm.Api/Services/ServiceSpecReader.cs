@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Swarm.Api.Networks;
-using Swarm.Engine;
+using Swarm.Images;
 using Swarm.Model;
 using static Swarm.Api.Wire.WireValues;
 

@@ -1,5 +1,6 @@
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Slots;
+using Swarm.Manager.History;
+using Swarm.Manager.Migrations;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Store;
 using static Swarm.Api.Wire.WireValues;

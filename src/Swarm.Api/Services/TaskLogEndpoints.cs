@@ -5,9 +5,9 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
-using Swarm.Engine;
-using Swarm.Manager.Logs;
-using Swarm.Manager.Requests;
+using Swarm.Images;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Operations.Logs;
 
 namespace Swarm.Api.Services;
 

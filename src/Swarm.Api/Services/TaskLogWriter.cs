@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
-using Swarm.Manager.Logs;
+using Swarm.Manager.Operations.Logs;
 
 namespace Swarm.Api.Services;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Swarm.Api.Networks;
-using Swarm.Engine;
+using Swarm.Images;
 using Swarm.Model;
 using static Swarm.Api.Wire.WireValues;
 

@@ -3,7 +3,8 @@ using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Wire;
-using Swarm.Manager.Sites;
+using Swarm.Images;
+using Swarm.Manager.Features.Sites;
 using Swarm.Model;
 
 namespace Swarm.Api.Sites;
@@ -28,7 +29,7 @@ internal static class ProxyEndpoints
         routes.MapPost("/proxy/update", async context =>
         {
             var spec = await context.ReadJsonAsync(SwarmJson.Default.ProxySpec)
-                ?? throw Engine.EngineException.BadRequest("the settings are missing");
+                ?? throw EngineException.BadRequest("the settings are missing");
             var floating = spec.FloatingAddresses is { } texts
                 ? await access.Tasks.Floating.CheckAsync(texts, context.RequestAborted)
                 : null;

@@ -8,11 +8,11 @@ using Swarm.Api.Membership;
 using Swarm.Api.Networks;
 using Swarm.Api.Services;
 using Swarm.Api.Wire;
-using Swarm.Engine;
+using Swarm.Images;
 using Swarm.Manager.Control;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Sites;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Sites;
+using Swarm.Manager.History;
 using Swarm.Store;
 
 namespace Swarm.Api.Stacks;

@@ -1,5 +1,5 @@
 using System.Text;
-using Swarm.Manager.Logs;
+using Swarm.Manager.Operations.Logs;
 using Swarm.Model;
 using Swarm.Store;
 

@@ -5,8 +5,8 @@ using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Networks;
 using Swarm.Api.Wire;
-using Swarm.Engine;
-using Swarm.Manager.Images;
+using Swarm.Images;
+using Swarm.Manager.Operations.Images;
 
 namespace Swarm.Api.Stacks;
 

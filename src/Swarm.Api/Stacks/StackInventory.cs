@@ -1,8 +1,8 @@
 using Swarm.Api.Services;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Inventory;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Store;
 

@@ -5,11 +5,12 @@ using Swarm.Api.Networks;
 using Swarm.Api.Secrets;
 using Swarm.Api.Services;
 using Swarm.Api.Wire;
-using Swarm.Engine;
+using Swarm.Images;
 using Swarm.Manager.Control;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Sites;
+using Swarm.Manager.Features.Volumes.Moves;
 using Swarm.Manager.Inventory;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Volumes.Moves;
 using Swarm.Store;
 
 namespace Swarm.Api.Stacks;
@@ -61,7 +62,7 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
     {
         if (copy.Store.View.Services.FindByName(asked.Name ?? "") is { } service)
         {
-            Manager.Sites.AccessRules.EnsureNoOpenNeighbour(copy.Store.View, service.Spec, before.Services.Find(service.Id)?.Spec);
+            AccessRules.EnsureNoOpenNeighbour(copy.Store.View, service.Spec, before.Services.Find(service.Id)?.Spec);
         }
 
         return Task.CompletedTask;

@@ -1,8 +1,8 @@
 using Swarm.Api.Membership;
-using Swarm.Engine.Images;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Runs;
-using Swarm.Manager.Updates;
+using Swarm.Images.Images;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Updates;
+using Swarm.Manager.Operations.Runs;
 using Swarm.Model;
 
 namespace Swarm.Api.Tasks;
@@ -11,7 +11,7 @@ namespace Swarm.Api.Tasks;
 internal static class RunImages
 {
     /// <param name="sentAuth">The client's credentials for the image, or empty.</param>
-    /// <exception cref="Engine.EngineException">400: the name is invalid.</exception>
+    /// <exception cref="Swarm.Images.EngineException">400: the name is invalid.</exception>
     /// <exception cref="ControlException">The service does not exist.</exception>
     internal static async Task<RunImage> FindAsync(
         ManagerAccess access,

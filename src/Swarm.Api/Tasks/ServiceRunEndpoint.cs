@@ -3,9 +3,9 @@ using Microsoft.AspNetCore.Http;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Wire;
-using Swarm.Manager.Exec;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Runs;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Operations.Exec;
+using Swarm.Manager.Operations.Runs;
 using Swarm.Store;
 
 namespace Swarm.Api.Tasks;

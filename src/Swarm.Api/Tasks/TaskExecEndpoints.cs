@@ -6,12 +6,12 @@ using Swarm.Api.Containers;
 using Swarm.Api.Exec;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
-using Swarm.Engine;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Exec;
 using Swarm.Engine.Shim;
-using Swarm.Manager.Exec;
-using Swarm.Manager.Requests;
+using Swarm.Images;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Operations.Exec;
 using Swarm.Model;
 
 namespace Swarm.Api.Tasks;

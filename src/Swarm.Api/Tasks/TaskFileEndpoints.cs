@@ -5,7 +5,7 @@ using Swarm.Api.Containers;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Wire;
-using Swarm.Manager.Exec;
+using Swarm.Manager.Operations.Exec;
 
 namespace Swarm.Api.Tasks;
 

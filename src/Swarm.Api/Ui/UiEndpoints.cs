@@ -6,9 +6,9 @@ using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Wire;
-using Swarm.Engine;
-using Swarm.Manager.Ui;
-using Swarm.Security;
+using Swarm.Images;
+using Swarm.Manager.Operations.Ui;
+using Swarm.Security.Keys;
 
 namespace Swarm.Api.Ui;
 

@@ -4,9 +4,12 @@ using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Wire;
-using Swarm.Engine;
-using Swarm.Manager.Volumes;
-using Swarm.Manager.Volumes.Moves;
+using Swarm.Engine.Containers;
+using Swarm.Images;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Features.Volumes.Moves;
+using Swarm.Manager.Inventory;
 
 namespace Swarm.Api.Volumes;
 
@@ -143,7 +146,7 @@ internal static class ClusterVolumeEndpoints
         {
             await answer();
         }
-        catch (Manager.Requests.ControlException)
+        catch (ControlException)
         {
             await context.Request.Body.CopyToAsync(Stream.Null, context.RequestAborted);
             throw;
@@ -163,7 +166,7 @@ internal static class ClusterVolumeEndpoints
             return;
         }
 
-        var removal = new Manager.Inventory.VolumeRemoval(access.Store, access.Tasks.Volumes, access.Time);
+        var removal = new VolumeRemoval(access.Store, access.Tasks.Volumes, access.Time);
         var warnings = await removal.RemoveAsync(
             name,
             context.QueryParsedBool("force"),
@@ -195,7 +198,7 @@ internal static class ClusterVolumeEndpoints
         await context.SendEmptyAsync();
     }
 
-    internal static Task ExportAsync(HttpContext context, ManagerAccess access, Engine.Containers.ExportRequest export)
+    internal static Task ExportAsync(HttpContext context, ManagerAccess access, ExportRequest export)
     {
         context.Response.ContentType = "application/x-tar";
         return access.Tasks.Volumes.ExportAsync(

@@ -4,11 +4,11 @@ using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Wire;
-using Swarm.Engine;
+using Swarm.Images;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Volumes.Moves;
 using Swarm.Manager.Inventory;
 using Swarm.Manager.Membership;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Volumes.Moves;
 using Swarm.Store;
 
 namespace Swarm.Api.Volumes;

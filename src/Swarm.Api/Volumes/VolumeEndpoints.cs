@@ -2,9 +2,9 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
-using Swarm.Engine;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Volumes;
+using Swarm.Images;
 
 namespace Swarm.Api.Volumes;
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.Api.Wire;
 

@@ -1,8 +1,7 @@
 using System.Globalization;
-using Swarm.BuildKit.Protocol;
+using Swarm.Builder;
 using Swarm.BuildKit.Protocol.Gateway;
-using Swarm.Engine;
-using Swarm.Engine.Build;
+using Swarm.Images;
 using SolveRequest = Swarm.BuildKit.Protocol.SolveRequest;
 
 namespace Swarm.BuildKit.Builds;

@@ -1,5 +1,5 @@
-using Swarm.Engine.Build;
-using Swarm.Engine.Images;
+using Swarm.Builder;
+using Swarm.Images.Images;
 
 namespace Swarm.BuildKit.Builds;
 

@@ -4,8 +4,8 @@ using System.Threading.Channels;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Swarm.BuildKit.Protocol;
-using Swarm.Engine;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 
 namespace Swarm.BuildKit.Builds;

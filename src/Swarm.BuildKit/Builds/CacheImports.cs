@@ -1,8 +1,8 @@
 using Swarm.BuildKit.Caches;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Sessions;
-using Swarm.Engine;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 
 namespace Swarm.BuildKit.Builds;

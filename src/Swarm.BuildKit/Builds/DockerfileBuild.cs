@@ -1,10 +1,10 @@
 using Grpc.Core;
+using Swarm.Builder;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Sessions;
-using Swarm.Engine;
-using Swarm.Engine.Build;
-using Swarm.Engine.Build.Dockerfiles;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Dockerfiles;
+using Swarm.Images.Images;
 
 namespace Swarm.BuildKit.Builds;
 

@@ -2,8 +2,8 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Swarm.Engine;
-using Swarm.Engine.Build.Checks;
+using Swarm.Builder.Checks;
+using Swarm.Images;
 
 namespace Swarm.BuildKit.Builds;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json.Serialization;
-using Swarm.Engine.Build.Checks;
+using Swarm.Builder.Checks;
 
 namespace Swarm.BuildKit.Builds;
 

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
+using Swarm.Builder;
+using Swarm.Builder.Checks;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Sessions;
-using Swarm.Engine.Build;
-using Swarm.Engine.Build.Checks;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.BuildKit.Builds;
 

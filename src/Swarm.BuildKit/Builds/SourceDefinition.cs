@@ -1,7 +1,7 @@
 using Google.Protobuf;
+using Swarm.Builder;
 using Swarm.BuildKit.Protocol;
-using Swarm.Engine;
-using Swarm.Engine.Build;
+using Swarm.Images;
 using Swarm.Registry;
 
 namespace Swarm.BuildKit.Builds;

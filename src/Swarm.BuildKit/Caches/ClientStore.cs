@@ -2,8 +2,8 @@ using Google.Protobuf;
 using Grpc.Core;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Sessions;
-using Swarm.Engine;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 
 namespace Swarm.BuildKit.Caches;

@@ -5,7 +5,7 @@ using Swarm.BuildKit.Exports;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Services;
 using Swarm.BuildKit.Sessions;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.BuildKit.Client;
 

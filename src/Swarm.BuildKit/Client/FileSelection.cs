@@ -1,6 +1,6 @@
+using Swarm.Builder;
 using Swarm.BuildKit.Sessions;
-using Swarm.Engine.Build;
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Images.Dockerfiles;
 
 namespace Swarm.BuildKit.Client;
 

@@ -1,12 +1,12 @@
 using System.Net;
 using Grpc.Core;
+using Swarm.Builder;
 using Swarm.BuildKit.Connections;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Services;
 using Swarm.BuildKit.Sessions;
-using Swarm.Engine;
-using Swarm.Engine.Build;
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Images;
+using Swarm.Images.Dockerfiles;
 
 namespace Swarm.BuildKit.Client;
 

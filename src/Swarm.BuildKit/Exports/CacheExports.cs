@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Swarm.BuildKit.Caches;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 
 namespace Swarm.BuildKit.Exports;

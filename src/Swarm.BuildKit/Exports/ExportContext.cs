@@ -2,7 +2,7 @@ using System.Globalization;
 using Grpc.Core;
 using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Sessions;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.BuildKit.Exports;
 

@@ -1,7 +1,7 @@
 using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Protocol;
-using Swarm.Engine;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.BuildKit.Exports;
 

@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
 using System.Text;
 using Grpc.Core;
+using Swarm.Builder;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Sessions;
-using Swarm.Engine;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build;
+using Swarm.Images;
+using Swarm.Images.Archives;
 using Swarm.Registry;
 
 namespace Swarm.BuildKit.Exports;

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using Swarm.Engine;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.BuildKit.Exports;
 

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
+using Swarm.Builder;
 using Swarm.BuildKit.Builds;
-using Swarm.Engine.Build;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.BuildKit.Exports;
 

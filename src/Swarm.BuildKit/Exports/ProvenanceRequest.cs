@@ -1,4 +1,4 @@
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.BuildKit.Exports;
 

@@ -2,7 +2,7 @@ using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Protocol;
-using Swarm.Engine;
+using Swarm.Images;
 using Swarm.Model;
 
 namespace Swarm.BuildKit.History;

@@ -3,7 +3,7 @@ using Grpc.Core;
 using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Exports;
 using Swarm.BuildKit.Protocol;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 
 namespace Swarm.BuildKit.History;

@@ -1,13 +1,13 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Swarm.Builder;
 using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Connections;
 using Swarm.BuildKit.Exports;
 using Swarm.BuildKit.Protocol.Gateway;
 using Swarm.BuildKit.Sessions;
-using Swarm.Engine;
-using Swarm.Engine.Build;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.BuildKit.Services;
 

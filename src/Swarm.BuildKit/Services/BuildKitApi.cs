@@ -3,15 +3,15 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Logging;
 using Swarm.Api.Http;
+using Swarm.Builder;
 using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Connections;
 using Swarm.BuildKit.History;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Protocol.Gateway;
 using Swarm.BuildKit.Sessions;
-using Swarm.Engine;
-using Swarm.Engine.Build;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.BuildKit.Services;
 

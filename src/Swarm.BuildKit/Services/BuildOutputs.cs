@@ -1,9 +1,9 @@
+using Swarm.Builder;
 using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Exports;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Sessions;
-using Swarm.Engine.Build;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.BuildKit.Services;
 

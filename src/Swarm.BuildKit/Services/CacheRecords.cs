@@ -1,6 +1,6 @@
 using Google.Protobuf.WellKnownTypes;
+using Swarm.Builder;
 using Swarm.BuildKit.Protocol;
-using Swarm.Engine.Build;
 
 namespace Swarm.BuildKit.Services;
 

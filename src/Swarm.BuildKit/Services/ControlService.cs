@@ -6,8 +6,8 @@ using Swarm.BuildKit.Exports;
 using Swarm.BuildKit.History;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Sessions;
-using Swarm.Engine;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.BuildKit.Services;
 

@@ -5,8 +5,7 @@ using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Connections;
-using Swarm.BuildKit.Protocol.Gateway;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.BuildKit.Services;
 

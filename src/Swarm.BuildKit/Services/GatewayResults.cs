@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
 using Google.Protobuf;
+using Swarm.Builder;
 using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Protocol.Gateway;
-using Swarm.Engine.Build;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.BuildKit.Services;
 

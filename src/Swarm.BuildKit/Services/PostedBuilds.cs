@@ -3,12 +3,12 @@ using System.Text.Json;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Swarm.Api.Http;
+using Swarm.Builder;
 using Swarm.BuildKit.Builds;
 using Swarm.BuildKit.Exports;
 using Swarm.BuildKit.Protocol;
 using Swarm.BuildKit.Sessions;
-using Swarm.Engine;
-using Swarm.Engine.Build;
+using Swarm.Images;
 
 namespace Swarm.BuildKit.Services;
 

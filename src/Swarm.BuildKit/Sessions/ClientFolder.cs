@@ -1,8 +1,8 @@
 using Grpc.Core;
+using Swarm.Builder.ClientFolders;
 using Swarm.BuildKit.Connections;
-using Swarm.Engine;
-using Swarm.Engine.Build.ClientFolders;
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Images;
+using Swarm.Images.Dockerfiles;
 
 namespace Swarm.BuildKit.Sessions;
 

@@ -3,8 +3,8 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Swarm.BuildKit.Protocol;
-using Swarm.Engine;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.BuildKit.Sessions;
 
@@ -127,7 +127,7 @@ internal sealed class ClientSession(GrpcChannel? channel)
         }
     }
 
-    /// <inheritdoc cref="Engine.Build.IBuildSession.HasAgentAsync"/>
+    /// <inheritdoc cref="Builder.IBuildSession.HasAgentAsync"/>
     public async Task<bool> HasAgentAsync(string id, CancellationToken cancellation)
     {
         try
@@ -143,7 +143,7 @@ internal sealed class ClientSession(GrpcChannel? channel)
         }
     }
 
-    /// <inheritdoc cref="Engine.Build.IBuildSession.ForwardAgentAsync"/>
+    /// <inheritdoc cref="Builder.IBuildSession.ForwardAgentAsync"/>
     public async Task ForwardAgentAsync(string id, Stream connection, CancellationToken cancellation)
     {
         using var call = new SSH.SSHClient(Invoker).ForwardAgent(new Metadata { { AgentHeader, id } }, cancellationToken: cancellation);

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
 using Swarm.BuildKit.Connections;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.BuildKit.Sessions;
 

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
 using Grpc.Core;
+using Swarm.Builder;
 using Swarm.BuildKit.Protocol;
-using Swarm.Engine;
-using Swarm.Engine.Build;
+using Swarm.Images;
 
 namespace Swarm.BuildKit.Sessions;
 

@@ -1,9 +1,9 @@
 using Grpc.Core;
+using Swarm.Builder.ClientFolders;
 using Swarm.BuildKit.Protocol;
-using Swarm.Engine;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build.ClientFolders;
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Dockerfiles;
 
 namespace Swarm.BuildKit.Sessions;
 

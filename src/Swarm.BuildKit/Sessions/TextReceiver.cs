@@ -1,8 +1,8 @@
 using System.Text;
+using Swarm.Builder.ClientFolders;
 using Swarm.BuildKit.Connections;
-using Swarm.Engine;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build.ClientFolders;
+using Swarm.Images;
+using Swarm.Images.Archives;
 
 namespace Swarm.BuildKit.Sessions;
 

@@ -1,6 +1,7 @@
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Images;
+using Swarm.Images.Dockerfiles;
 
-namespace Swarm.Engine.Build.Checks;
+namespace Swarm.Builder.Checks;
 
 /// <summary>Bounds the warnings about a Dockerfile, of which each word can cause one.</summary>
 internal static class BuildWarnings

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.RegularExpressions;
+using Swarm.Images;
 
-namespace Swarm.Engine.Build.Checks;
+namespace Swarm.Builder.Checks;
 
 /// <summary>Lint options of a Dockerfile: `# check=skip=RULE,RULE;experimental=RULE;error=true`.</summary>
 /// <param name="Skipped">Names of disabled rules, or "all".</param>

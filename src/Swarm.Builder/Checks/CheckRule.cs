@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Swarm.Engine.Build.Checks;
+namespace Swarm.Builder.Checks;
 
 /// <summary>A Dockerfile lint rule. Names and texts are those of Docker's "Build checks" documentation.</summary>
 public sealed partial record CheckRule(string Name, string Description)

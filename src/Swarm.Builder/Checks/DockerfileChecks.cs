@@ -1,8 +1,9 @@
-using Swarm.Engine.Build.Dockerfiles;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Dockerfiles;
+using Swarm.Images.Images;
 
-namespace Swarm.Engine.Build.Checks;
+namespace Swarm.Builder.Checks;
 
 /// <summary>Lints a Dockerfile without building or fetching anything.</summary>
 /// <param name="arguments">Build arguments of the client.</param>

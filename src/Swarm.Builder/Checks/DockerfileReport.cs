@@ -1,6 +1,7 @@
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Images;
+using Swarm.Images.Dockerfiles;
 
-namespace Swarm.Engine.Build.Checks;
+namespace Swarm.Builder.Checks;
 
 /// <summary>Stages and lint results of a Dockerfile.</summary>
 /// <param name="Failure">The error that prevents a build; <c>null</c> if there is none.</param>

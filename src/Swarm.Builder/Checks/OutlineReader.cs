@@ -1,8 +1,9 @@
-using Swarm.Engine.Build.Dockerfiles;
-using Swarm.Engine.Build.Mounts;
+using Swarm.Builder.Mounts;
 using Swarm.Engine.Containers.Wire;
+using Swarm.Images;
+using Swarm.Images.Dockerfiles;
 
-namespace Swarm.Engine.Build.Checks;
+namespace Swarm.Builder.Checks;
 
 /// <summary>The parameters that the build of a target takes, in the order of the Dockerfile.</summary>
 public sealed record BuildOutline(

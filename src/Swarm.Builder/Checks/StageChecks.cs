@@ -1,8 +1,9 @@
 using System.Text.RegularExpressions;
-using Swarm.Engine.Build.Dockerfiles;
 using Swarm.Engine.Containers.Wire;
+using Swarm.Images;
+using Swarm.Images.Dockerfiles;
 
-namespace Swarm.Engine.Build.Checks;
+namespace Swarm.Builder.Checks;
 
 /// <summary>Lints one stage of a Dockerfile by applying its instructions to a configuration.</summary>
 /// <param name="parent">The stage it is based on; <c>null</c> if it is based on an image.</param>

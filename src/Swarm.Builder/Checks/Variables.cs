@@ -1,6 +1,6 @@
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Images.Dockerfiles;
 
-namespace Swarm.Engine.Build.Checks;
+namespace Swarm.Builder.Checks;
 
 /// <summary>Analyzes variable references.</summary>
 internal static class Variables

@@ -1,6 +1,6 @@
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 
-namespace Swarm.Engine.Build.ClientFolders;
+namespace Swarm.Builder.ClientFolders;
 
 /// <summary>The digests of the regular files in a copy of a client's folder, so that builds need not read them again.</summary>
 internal sealed class FileDigests

@@ -1,7 +1,9 @@
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build.Mounts;
+using Swarm.Builder.Mounts;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Layers;
 
-namespace Swarm.Engine.Build.ClientFolders;
+namespace Swarm.Builder.ClientFolders;
 
 /// <summary>
 /// Keeps a copy of each folder that clients build from, so that only changed files are sent and hashed. Builds read the
@@ -19,7 +21,7 @@ internal sealed class FolderCopies(CacheDirectories cache, (uint Uid, uint Gid) 
     /// <summary>Number of builds that read each copy, by its path.</summary>
     private readonly Dictionary<string, int> _readers = [];
 
-    internal Func<string, Layers.DiskReserve>? NewReserve { get; init; }
+    internal Func<string, DiskReserve>? NewReserve { get; init; }
 
     /// <summary>Receives a folder. Its files do not change until the result is disposed.</summary>
     /// <param name="key">Identifies the folder across builds; empty to keep no copy.</param>

@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
-using Swarm.Engine.Archives;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using Swarm.Images.Archives;
+using static Swarm.Images.Archives.DirectoryCalls;
 
-namespace Swarm.Engine.Build.ClientFolders;
+namespace Swarm.Builder.ClientFolders;
 
 /// <summary>Lists the files of a copy of a client's folder, with the digests of their contents.</summary>
 /// <param name="Copy">Name of the copy's directory.</param>

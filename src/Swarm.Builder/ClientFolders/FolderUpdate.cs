@@ -1,12 +1,13 @@
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Layers;
-using static Swarm.Engine.Archives.DirectoryCalls;
-using static Swarm.Engine.Archives.FileCalls;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Layers;
+using static Swarm.Images.Archives.DirectoryCalls;
+using static Swarm.Images.Archives.FileCalls;
 
-namespace Swarm.Engine.Build.ClientFolders;
+namespace Swarm.Builder.ClientFolders;
 
 /// <summary>
 /// Makes a directory equal to the folder that a client has listed. Changed files are replaced and never modified, so the

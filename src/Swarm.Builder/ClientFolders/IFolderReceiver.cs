@@ -1,6 +1,7 @@
-using Swarm.Engine.Archives;
+using Swarm.Images;
+using Swarm.Images.Archives;
 
-namespace Swarm.Engine.Build.ClientFolders;
+namespace Swarm.Builder.ClientFolders;
 
 /// <summary>Receives a folder of a client: first the list of all files, then the contents that it asks for.</summary>
 public interface IFolderReceiver

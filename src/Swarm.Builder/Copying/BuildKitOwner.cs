@@ -1,7 +1,7 @@
 using System.Globalization;
 using Swarm.Linux;
 
-namespace Swarm.Engine.Build.Copying;
+namespace Swarm.Builder.Copying;
 
 /// <summary>
 /// Resolves the owner of new files, USER[:GROUP], like BuildKit: with the image's passwd(5) and group(5). Without a group,

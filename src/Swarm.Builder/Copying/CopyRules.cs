@@ -1,7 +1,7 @@
-using Swarm.Engine.Build.ClientFolders;
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Builder.ClientFolders;
+using Swarm.Images.Dockerfiles;
 
-namespace Swarm.Engine.Build.Copying;
+namespace Swarm.Builder.Copying;
 
 /// <summary>Rules for the sources of one ADD or COPY.</summary>
 /// <param name="OtherImage">The sources are in another image or stage.</param>

@@ -1,8 +1,8 @@
 using System.Text;
-using Swarm.Engine.Build.ClientFolders;
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Builder.ClientFolders;
+using Swarm.Images.Dockerfiles;
 
-namespace Swarm.Engine.Build.Copying;
+namespace Swarm.Builder.Copying;
 
 /// <summary>A file or directory to copy.</summary>
 /// <param name="Root">The tree that contains it. The path is resolved within the tree.</param>

@@ -1,9 +1,9 @@
 using System.Text;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build.Dockerfiles;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using Swarm.Images.Archives;
+using Swarm.Images.Dockerfiles;
+using static Swarm.Images.Archives.DirectoryCalls;
 
-namespace Swarm.Engine.Build.Copying;
+namespace Swarm.Builder.Copying;
 
 internal sealed partial class CopyTarget
 {

@@ -1,14 +1,13 @@
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build.Dockerfiles;
-using Swarm.Engine.Layers;
-using Swarm.Engine.Runtime;
-using Swarm.Engine.UserNamespaces;
-using static Swarm.Engine.Archives.DirectoryCalls;
-using static Swarm.Engine.Archives.FileCalls;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Dockerfiles;
+using Swarm.Images.Layers;
+using static Swarm.Images.Archives.DirectoryCalls;
+using static Swarm.Images.Archives.FileCalls;
 
-namespace Swarm.Engine.Build.Copying;
+namespace Swarm.Builder.Copying;
 
 /// <summary>
 /// Copies sources into a mounted image. Links are resolved as inside the container, so that neither the image's nor a

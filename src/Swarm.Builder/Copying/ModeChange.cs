@@ -1,4 +1,6 @@
-namespace Swarm.Engine.Build.Copying;
+using Swarm.Images;
+
+namespace Swarm.Builder.Copying;
 
 /// <summary>Parses modes like chmod(1): octal digits, or clauses such as u+rw,go-w,a+X.</summary>
 internal static class ModeChange

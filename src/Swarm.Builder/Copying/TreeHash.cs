@@ -3,12 +3,13 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using Swarm.Engine.Archives;
+using Swarm.Images;
+using Swarm.Images.Archives;
 using Swarm.Registry;
-using static Swarm.Engine.Archives.DirectoryCalls;
-using static Swarm.Engine.Archives.FileCalls;
+using static Swarm.Images.Archives.DirectoryCalls;
+using static Swarm.Images.Archives.FileCalls;
 
-namespace Swarm.Engine.Build.Copying;
+namespace Swarm.Builder.Copying;
 
 /// <summary>
 /// Hashes what a copy of a file or directory would contain: names, types, modes, content, link targets, devices and

@@ -1,7 +1,8 @@
 using System.Net.Sockets;
-using Swarm.Engine.Archives;
+using Swarm.Images;
+using Swarm.Images.Archives;
 
-namespace Swarm.Engine.Build.Mounts;
+namespace Swarm.Builder.Mounts;
 
 /// <summary>A unix socket that relays to the client's SSH agent while a step runs.</summary>
 internal sealed class AgentSocket : IDisposable

@@ -1,10 +1,10 @@
 using System.Text;
-using Swarm.Engine.Archives;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images.Archives;
+using Swarm.Images.UserNamespaces;
 using Swarm.Linux;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Build.Mounts;
+namespace Swarm.Builder.Mounts;
 
 /// <summary>Directories that persist between builds: root/SHA-256 of the id/{id,data}. Thread-safe.</summary>
 public sealed class CacheDirectories

@@ -1,7 +1,7 @@
-using Swarm.Engine.Archives;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images.Archives;
+using Swarm.Images.UserNamespaces;
 
-namespace Swarm.Engine.Build.Mounts;
+namespace Swarm.Builder.Mounts;
 
 /// <summary>The files that a cache mount with `from=` starts with.</summary>
 /// <param name="Folder">Path on the host.</param>

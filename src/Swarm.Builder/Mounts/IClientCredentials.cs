@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Build.Mounts;
+namespace Swarm.Builder.Mounts;
 
 /// <summary>Secrets and SSH agents that a client shares with its build.</summary>
 public interface IClientCredentials

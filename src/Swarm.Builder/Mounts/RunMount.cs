@@ -1,8 +1,10 @@
 using System.Globalization;
 using System.Text;
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Engine;
+using Swarm.Images;
+using Swarm.Images.Dockerfiles;
 
-namespace Swarm.Engine.Build.Mounts;
+namespace Swarm.Builder.Mounts;
 
 internal enum RunMountKind
 {

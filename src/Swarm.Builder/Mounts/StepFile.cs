@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Build.Mounts;
+namespace Swarm.Builder.Mounts;
 
 /// <summary>A file that exists only in the container of a RUN step, never on disk.</summary>
 /// <param name="Path">Absolute path in the container.</param>

@@ -1,6 +1,6 @@
 using Swarm.Engine.Containers.Wire;
 
-namespace Swarm.Engine.Build.Mounts;
+namespace Swarm.Builder.Mounts;
 
 /// <summary>Mounts, files and environment of the container of one RUN step. Disposal releases the underlying resources.</summary>
 internal sealed class StepMounts : IDisposable

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
+using Swarm.Images;
 
-namespace Swarm.Engine.Build.Remotes;
+namespace Swarm.Builder.Remotes;
 
 /// <summary>A git reference of a build: URL#REF:DIRECTORY, or URL?ref=REF&amp;subdir=DIRECTORY.</summary>
 /// <param name="Repository">URL without credentials if it is an HTTP(S) URL.</param>

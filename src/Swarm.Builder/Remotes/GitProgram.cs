@@ -1,11 +1,12 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
-using Swarm.Engine.Build.Mounts;
+using Swarm.Builder.Mounts;
+using Swarm.Images;
 using Swarm.Linux;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Build.Remotes;
+namespace Swarm.Builder.Remotes;
 
 /// <summary>Runs git(1) without this host's configuration, but with the HTTP secrets and SSH agent of the build's client.</summary>
 internal sealed partial class GitProgram : IDisposable

@@ -1,9 +1,10 @@
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using Swarm.Engine.Archives;
+using Swarm.Images;
+using Swarm.Images.Archives;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Build.Remotes;
+namespace Swarm.Builder.Remotes;
 
 /// <summary>The local copy of a remote git repository.</summary>
 /// <param name="folder">A bare repository or an empty directory, locked by the caller.</param>

@@ -1,9 +1,10 @@
 using System.Text;
-using Swarm.Engine.Build.Dockerfiles;
-using Swarm.Engine.Layers;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using Swarm.Images;
+using Swarm.Images.Dockerfiles;
+using Swarm.Images.Layers;
+using static Swarm.Images.Archives.DirectoryCalls;
 
-namespace Swarm.Engine.Build.Remotes;
+namespace Swarm.Builder.Remotes;
 
 /// <summary>
 /// Replaces the Git LFS pointers in a working tree with their objects. The program git-lfs is not needed, and it is not

@@ -1,7 +1,8 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Swarm.Images;
 
-namespace Swarm.Engine.Build.Remotes;
+namespace Swarm.Builder.Remotes;
 
 /// <summary>Finds the Git LFS server of a repository, and the credentials for it (Git LFS API, "Server Discovery").</summary>
 internal sealed partial class LfsDiscovery(GitProgram git, HttpClient http)

@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
+using Swarm.Images;
 
-namespace Swarm.Engine.Build.Remotes;
+namespace Swarm.Builder.Remotes;
 
 /// <summary>The file that a repository has in place of a Git LFS object (Git LFS specification, "The Pointer").</summary>
 /// <param name="Oid">SHA-256 of the content, in hexadecimal.</param>

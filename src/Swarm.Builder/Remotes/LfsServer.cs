@@ -3,9 +3,10 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Swarm.Images;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Build.Remotes;
+namespace Swarm.Builder.Remotes;
 
 /// <summary>
 /// Downloads objects from a Git LFS server (Git LFS API, "Batch API" and "Basic Transfer API"). Errors name only the host

@@ -1,8 +1,9 @@
 using System.Globalization;
-using Swarm.Engine.Layers;
+using Swarm.Images;
+using Swarm.Images.Layers;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Build.Remotes;
+namespace Swarm.Builder.Remotes;
 
 /// <summary>Downloads a file by HTTP(S) and applies the server's modification time.</summary>
 internal static class UrlDownload

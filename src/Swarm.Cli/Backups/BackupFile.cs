@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Swarm.Api.Wire;
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 using ZstdSharp;
 using ZstdSharp.Unsafe;
 

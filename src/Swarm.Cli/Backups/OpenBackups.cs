@@ -1,3 +1,5 @@
+using Swarm.Cli.Backups.Migrations;
+
 namespace Swarm.Cli.Backups;
 
 /// <summary>A backup that has been verified, and whose content can be read once.</summary>

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 
 namespace Swarm.Cli.Backups;

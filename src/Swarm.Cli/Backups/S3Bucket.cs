@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Text;
-using Swarm.Engine.Configuration;
 using Swarm.Linux;
 
 namespace Swarm.Cli.Backups;

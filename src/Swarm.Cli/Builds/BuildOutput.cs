@@ -1,7 +1,7 @@
 using Swarm.BuildKit.Protocol;
-using Swarm.Engine;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Images;
 using Swarm.Linux;
 
 namespace Swarm.Cli.Builds;

@@ -2,8 +2,8 @@ using System.Net.Http.Headers;
 using System.Text;
 using Swarm.Api.Client;
 using Swarm.Cli.Containers;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Images.Archives;
+using Swarm.Images.Dockerfiles;
 
 namespace Swarm.Cli.Builds;
 

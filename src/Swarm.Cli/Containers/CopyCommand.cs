@@ -3,8 +3,8 @@ using System.Net.Http.Headers;
 using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Cli.Output;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Containers;
+using Swarm.Images.Archives;
 
 namespace Swarm.Cli.Containers;
 

@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 using System.Text;
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 
 namespace Swarm.Cli.Containers;
 

@@ -1,3 +1,5 @@
+using Swarm.Engine.Configuration;
+
 namespace Swarm.Cli.Containers;
 
 /// <summary>The files of --env-file and --label-file: a KEY=value on each line, taken as it is, and comments after #.</summary>
@@ -16,7 +18,7 @@ internal static class VariableFiles
     {
         try
         {
-            return Engine.Configuration.VariableFile.Parse(Engine.Configuration.TextFile.Read(file), file);
+            return VariableFile.Parse(Linux.TextFile.Read(file), file);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

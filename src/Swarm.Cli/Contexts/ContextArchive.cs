@@ -2,7 +2,7 @@ using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 
 namespace Swarm.Cli.Contexts;
 

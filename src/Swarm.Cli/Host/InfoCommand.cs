@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
-using Swarm.Cli.Sessions;
 
 namespace Swarm.Cli.Host;
 

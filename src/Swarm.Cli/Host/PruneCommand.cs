@@ -1,4 +1,3 @@
-using Swarm.Cli.Flags;
 using Swarm.Cli.Output;
 
 namespace Swarm.Cli.Host;

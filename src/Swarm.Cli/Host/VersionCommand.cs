@@ -2,7 +2,6 @@ using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
-using Swarm.Cli.Sessions;
 using Swarm.Linux;
 
 namespace Swarm.Cli.Host;

@@ -1,3 +1,5 @@
+using Swarm.Images.Images;
+
 namespace Swarm.Cli.Images;
 
 /// <summary>Splits and completes image names.</summary>
@@ -17,7 +19,7 @@ internal static class ImageName
             library = "library/";
         var path = name.StartsWith(hub, StringComparison.Ordinal) ? name[hub.Length..] : name;
         var isOfficial = path.StartsWith(library, StringComparison.Ordinal) && path.Count(letter => letter == '/') == 1;
-        return Engine.Images.ImageReference.TryParse(name, out _) is null ? name : WithTag(isOfficial ? path[library.Length..] : path);
+        return ImageReference.TryParse(name, out _) is null ? name : WithTag(isOfficial ? path[library.Length..] : path);
     }
 
     /// <summary>Returns whether the text looks like an id as `image ls` prints it. A tag would turn it into a name.</summary>

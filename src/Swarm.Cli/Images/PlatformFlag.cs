@@ -1,5 +1,5 @@
 using Swarm.Api.Images;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.Cli.Images;
 

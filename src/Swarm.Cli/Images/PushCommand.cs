@@ -1,7 +1,7 @@
 using Swarm.Api.Client;
 using Swarm.Api.Images;
 using Swarm.Cli.Output;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.Cli.Images;
 

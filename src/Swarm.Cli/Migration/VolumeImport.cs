@@ -1,7 +1,7 @@
 using Swarm.Api.Client;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Volumes;
+using Swarm.Images.Archives;
 
 namespace Swarm.Cli.Migration;
 

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
+using Swarm.Model.Templates;
 
 namespace Swarm.Cli.Output;
 
@@ -39,9 +40,7 @@ internal sealed class ItemView<T>(T item, IReadOnlyDictionary<string, Field<T>> 
 
     /// <summary>Fields that take arguments, such as Label, are not data.</summary>
     public IEnumerator<KeyValuePair<string, object?>> GetEnumerator() =>
-        Keys.Select(name => KeyValuePair.Create(name, this[name]))
-            .Where(pair => pair.Value is not Model.Templates.TemplateFunction)
-            .GetEnumerator();
+        Keys.Select(name => KeyValuePair.Create(name, this[name])).Where(pair => pair.Value is not TemplateFunction).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 }

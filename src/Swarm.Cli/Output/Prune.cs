@@ -1,6 +1,3 @@
-using Swarm.Cli.Flags;
-using Swarm.Cli.Sessions;
-
 namespace Swarm.Cli.Output;
 
 /// <summary>The steps of the `prune` commands. Each lists what it removed, and returns the bytes that it freed.</summary>

@@ -1,7 +1,7 @@
 using Microsoft.Win32.SafeHandles;
 using Swarm.Linux;
 
-namespace Swarm.Commands;
+namespace Swarm.Cli.OwnCommands;
 
 /// <summary>Asks for a line in the terminal, and does not show what is typed.</summary>
 internal static class SecretPrompt
@@ -9,7 +9,7 @@ internal static class SecretPrompt
     private const int StandardInput = 0;
 
     /// <summary>Returns <c>null</c> if the standard input is no terminal.</summary>
-    internal static async Task<string?> AskAsync(Cli cli, string question, CancellationToken cancellation)
+    internal static async Task<string?> AskAsync(CliContext cli, string question, CancellationToken cancellation)
     {
         using var hidden = Terminal.HideInput(StandardInput);
         if (hidden is null)

@@ -1,7 +1,7 @@
 using Swarm.Cli.Output;
 using Swarm.Model;
 
-namespace Swarm.Commands.Text;
+namespace Swarm.Cli.OwnCommands;
 
 /// <summary>Collects the rows of a table, and prints them as docker's commands do. Control characters become spaces.</summary>
 public sealed class TextTable(params string[] header)

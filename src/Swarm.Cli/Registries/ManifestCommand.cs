@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Swarm.Cli.Images;
 using Swarm.Cli.Output;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 
 namespace Swarm.Cli.Registries;

@@ -1,6 +1,6 @@
 using Swarm.Api.Images;
 using Swarm.Cli.Output;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.Cli.Registries;
 

@@ -1,4 +1,3 @@
-using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
 

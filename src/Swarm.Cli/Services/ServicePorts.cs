@@ -1,5 +1,6 @@
 using Swarm.Api.Wire;
 using Swarm.Cli.Containers;
+using Swarm.Engine.Containers.Wire;
 
 namespace Swarm.Cli.Services;
 
@@ -69,7 +70,7 @@ internal static class ServicePorts
     }
 
     /// <summary>Returns every port of a range: 8080-8090:80 publishes port 80 eleven times. <c>null</c> is a free port.</summary>
-    private static IEnumerable<uint?> PublishedPorts(Engine.Containers.Wire.PortBinding binding)
+    private static IEnumerable<uint?> PublishedPorts(PortBinding binding)
     {
         Checks.Require(
             binding.HostIp is null or "" or "0.0.0.0",

@@ -6,7 +6,7 @@ using System.Text.Json.Nodes;
 using Swarm.Compose;
 using Swarm.Compose.Deployment;
 using Swarm.Engine.Configuration;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 using Swarm.Linux;
 
 namespace Swarm.Cli.Sessions;

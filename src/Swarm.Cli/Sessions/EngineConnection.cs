@@ -1,5 +1,4 @@
 using Swarm.Api.Client;
-using Swarm.Cli.Flags;
 
 namespace Swarm.Cli.Sessions;
 

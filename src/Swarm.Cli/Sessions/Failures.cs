@@ -2,7 +2,7 @@ using System.Net.Sockets;
 using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Compose;
-using Swarm.Engine;
+using Swarm.Images;
 using Swarm.Model.Templates;
 
 namespace Swarm.Cli.Sessions;

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Swarm.Engine.Configuration;
+using Swarm.Linux;
 
 namespace Swarm.Cli.Sessions;
 

@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using Swarm.Api.Client;
-using Swarm.Engine.Configuration;
 using Swarm.Linux;
 
 namespace Swarm.Cli.Sessions;

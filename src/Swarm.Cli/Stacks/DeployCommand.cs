@@ -1,8 +1,6 @@
 using Swarm.Api.Wire;
-using Swarm.Cli.Flags;
 using Swarm.Cli.Output;
 using Swarm.Cli.Services;
-using Swarm.Cli.Sessions;
 using Swarm.Compose;
 using Swarm.Compose.Conversion;
 using Swarm.Compose.Deployment;

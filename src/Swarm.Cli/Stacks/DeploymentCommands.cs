@@ -1,8 +1,8 @@
 using System.Globalization;
 using Swarm.Api.Wire;
-using Swarm.Cli.Flags;
 using Swarm.Cli.Output;
 using Swarm.Cli.Services;
+using Swarm.Compose.Deployment;
 
 namespace Swarm.Cli.Stacks;
 
@@ -101,7 +101,7 @@ internal static class DeploymentCommands
 
     private static async Task<DeploymentInfo[]> ReadAsync(Invocation call, string stack)
     {
-        var (engine, filter) = (call.Session.Engine, Compose.Deployment.StackDeployment.StackFilter(stack));
+        var (engine, filter) = (call.Session.Engine, StackDeployment.StackFilter(stack));
         if (string.IsNullOrWhiteSpace(stack) || (await engine.ServicesAsync(call.Cancellation, filter)).Count == 0)
         {
             throw new CommandException($"nothing found in stack: {stack}");

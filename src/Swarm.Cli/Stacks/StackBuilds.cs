@@ -3,7 +3,6 @@ using System.Text;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Cli.Builds;
-using Swarm.Cli.Sessions;
 using Swarm.Compose.Conversion;
 
 namespace Swarm.Cli.Stacks;

@@ -1,5 +1,3 @@
-using Swarm.Api.Client;
-using Swarm.Cli.Flags;
 using Swarm.Cli.Output;
 using Swarm.Cli.Services;
 using Swarm.Compose;

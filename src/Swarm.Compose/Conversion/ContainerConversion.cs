@@ -4,7 +4,7 @@ using Swarm.Api.Wire;
 using Swarm.Compose.Loading;
 using Swarm.Compose.Tree;
 using Swarm.Compose.Variables;
-using Swarm.Engine.Configuration;
+using Swarm.Linux;
 using Swarm.Model;
 using ContainerSpec = Swarm.Api.Wire.ContainerSpec;
 using Privileges = Swarm.Api.Wire.Privileges;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Swarm.Api.Wire;
 using Swarm.Compose.Tree;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.Compose.Conversion;
 

@@ -3,9 +3,10 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
-using Swarm.Engine;
 using Swarm.Engine.Configuration;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
+using Swarm.Linux;
 
 namespace Swarm.Compose.Deployment;
 

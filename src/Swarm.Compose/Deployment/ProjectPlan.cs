@@ -190,9 +190,7 @@ internal sealed class ProjectPlan
 
             if (contents.Count == 0 && node.Existing.Contains(source))
             {
-                Remarks.Problems.AddRange(
-                    Unforced([$"node {node.Name} has not compared {source} with the project. Deploy again"])
-                );
+                Remarks.Problems.AddRange(Unforced([$"node {node.Name} has not compared {source} with the project. Deploy again"]));
             }
         }
     }

@@ -1,4 +1,5 @@
 using Swarm.Api.Wire;
+using Swarm.Model.Migrations;
 using TaskObstacle = Swarm.Model.TaskObstacle;
 
 namespace Swarm.Compose.Deployment;
@@ -16,7 +17,7 @@ internal static class TaskObstacles
         }
 
         return task.Status is { } status && Enum.TryParse<Model.TaskState>(status.State, ignoreCase: true, out var state)
-            ? Model.OlderTexts.ObstacleOf(state, status.Message ?? "", status.Err ?? "")
+            ? OlderTexts.ObstacleOf(state, status.Message ?? "", status.Err ?? "")
             : TaskObstacle.None;
     }
 }

@@ -1,6 +1,6 @@
 using Swarm.Compose.Tree;
 using Swarm.Compose.Variables;
-using Swarm.Engine.Configuration;
+using Swarm.Linux;
 
 namespace Swarm.Compose.Loading;
 

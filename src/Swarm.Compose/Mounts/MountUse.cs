@@ -1,5 +1,6 @@
 using Swarm.Api.Wire;
 using Swarm.Compose.Conversion;
+using Swarm.Model.Templates;
 using SourceKind = Swarm.Model.SourceKind;
 
 namespace Swarm.Compose.Mounts;
@@ -14,7 +15,7 @@ internal sealed record MountUse(StackService Service, StackMount Details, Mount 
 
     internal ServiceSpec Spec => Service.Spec;
 
-    internal Model.Templates.MountClass Class => Spec.ClassOf(Mount);
+    internal MountClass Class => Spec.ClassOf(Mount);
 
     internal static IEnumerable<MountUse> Of(Stack stack) =>
         from service in stack.Services

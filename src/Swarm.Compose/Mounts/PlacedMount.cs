@@ -1,4 +1,5 @@
 using Swarm.Api.Wire;
+using Swarm.Model.Templates;
 using SourceKind = Swarm.Model.SourceKind;
 
 namespace Swarm.Compose.Mounts;
@@ -32,7 +33,7 @@ internal sealed record PlacedMount(ServiceSpec Spec, string Source, string Targe
     internal IReadOnlyList<string> Reasons { get; init; } = [];
 
     /// <summary>A copy is classified like an anonymous volume, because it ends with its task too.</summary>
-    internal Model.Templates.MountClass Class => Spec.ClassOf(Mount ?? AnonymousAt(Target));
+    internal MountClass Class => Spec.ClassOf(Mount ?? AnonymousAt(Target));
 
     internal bool IsDisposable => Class.IsDisposable;
 

@@ -1,5 +1,6 @@
 using Swarm.Api.Wire;
 using Swarm.Compose.Transport;
+using Swarm.Model.Templates;
 using SourceKind = Swarm.Model.SourceKind;
 
 namespace Swarm.Compose.Mounts;
@@ -23,8 +24,7 @@ internal sealed record ProjectSource(ProjectPath Path, ClientFiles Here, IReadOn
     internal MountUse? Split => Uses.FirstOrDefault(use => use.Class.IsSplit);
 
     /// <summary>Whether several tasks write to it, and all services say that each node has its own or that it is shared.</summary>
-    internal bool IsPerNode =>
-        HasSeveralWriters && Uses.All(use => use.Class is { Copies: Model.Templates.MountCopies.PerNode } or { IsShared: true });
+    internal bool IsPerNode => HasSeveralWriters && Uses.All(use => use.Class is { Copies: MountCopies.PerNode } or { IsShared: true });
 
     internal bool IsRelative => Uses.Any(use => use.Details.IsRelative);
 

@@ -1,3 +1,4 @@
+using Swarm.Model.Templates;
 using SourceKind = Swarm.Model.SourceKind;
 
 namespace Swarm.Compose.Mounts;
@@ -73,11 +74,7 @@ internal sealed class SourceChecks(StackState state, IReadOnlyList<ProjectSource
     {
         var (path, use) = (source.Path, source.Main);
         var many = source.Uses.FirstOrDefault(one => !one.Spec.IsSingle() && one.Class is { IsDisposable: false, IsShared: false });
-        if (
-            many is not null
-            && state.Survey.Nodes.Length > 1
-            && !source.Uses.All(one => one.Class.Copies == Model.Templates.MountCopies.PerNode)
-        )
+        if (many is not null && state.Survey.Nodes.Length > 1 && !source.Uses.All(one => one.Class.Copies == MountCopies.PerNode))
         {
             RefuseSharing(source, many);
         }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Swarm.Api.Wire;
+using Swarm.Model.Templates;
 
 namespace Swarm.Compose.Mounts;
 
@@ -17,7 +18,7 @@ internal static class SpecFacts
     /// <summary>Returns whether it runs at most one task at a time.</summary>
     internal static bool IsSingle(this ServiceSpec spec) =>
         spec.Mode is { Replicated.Replicas: <= 1 } or { ReplicatedJob.MaxConcurrent: <= 1 }
-        && spec.Label(Model.Templates.MountClass.ScaleLabel) is null or "off";
+        && spec.Label(MountClass.ScaleLabel) is null or "off";
 
     /// <summary>Returns the value of the label by which the service or a mount calls its data shared or disposable.</summary>
     internal static string? Consent(this ServiceSpec spec, Mount? mount = null) =>
@@ -28,8 +29,8 @@ internal static class SpecFacts
     internal static bool IsDisposable(this ServiceSpec spec, Mount mount) => spec.ClassOf(mount).IsDisposable;
 
     /// <summary>Classifies a mount as the managers will. A service that scales by itself counts as one with several replicas.</summary>
-    internal static Model.Templates.MountClass ClassOf(this ServiceSpec spec, Mount mount) =>
-        Model.Templates.MountClass.Of(
+    internal static MountClass ClassOf(this ServiceSpec spec, Mount mount) =>
+        MountClass.Of(
             new Model.ServiceSpec
             {
                 Annotations = new() { Name = spec.Name ?? "", Labels = Sorted(spec.Labels) },

@@ -1,8 +1,8 @@
 using System.IO.Enumeration;
 using System.Text;
 using Swarm.Api.Client;
-using Swarm.Engine.Archives;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using Swarm.Images.Archives;
+using static Swarm.Images.Archives.DirectoryCalls;
 
 namespace Swarm.Compose.Transport;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Swarm.Api.Client;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.Compose.Tree;
 

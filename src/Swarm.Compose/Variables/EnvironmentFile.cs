@@ -1,6 +1,7 @@
 using System.Text;
 using Swarm.Compose.Tree;
 using Swarm.Engine.Configuration;
+using Swarm.Linux;
 
 namespace Swarm.Compose.Variables;
 

@@ -4,11 +4,11 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api;
 using Swarm.Api.Http;
-using Swarm.Lab.Nodes;
-using Swarm.Manager.Checkups;
+using Swarm.Manager.Operations.Checkups;
+using Swarm.Networking.Sandboxes;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Checkups;
+namespace Swarm.Daemon.Checkups;
 
 /// <summary>An extension of Docker's API. A manager checks all nodes, and any other engine checks its own machine.</summary>
 internal static class CheckupEndpoint

@@ -2,7 +2,7 @@ using Swarm.Engine.Containers;
 using Swarm.Networking.Bridge;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Checkups;
+namespace Swarm.Daemon.Checkups;
 
 /// <summary>Finds running containers whose links another program has deleted.</summary>
 internal sealed class ContainerLinkCheck(ContainerEngine engine, BridgeNetworks networks)

@@ -1,11 +1,10 @@
 using Swarm.Api.Client;
-using Swarm.Engine;
-using Swarm.Engine.Build;
+using Swarm.Builder;
 using Swarm.Engine.Containers;
 using Swarm.RegistryServer.Content;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Checkups;
+namespace Swarm.Daemon.Checkups;
 
 /// <summary>Names what takes the room on a disk that has little left. Volumes are not measured, because that can take minutes.</summary>
 internal sealed class DiskUse(ContainerEngine engine, BuildCache cache, RegistryStorage registry, string dataRoot)

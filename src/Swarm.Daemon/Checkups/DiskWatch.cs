@@ -1,7 +1,7 @@
 using Swarm.Linux;
 using Swarm.Model;
 
-namespace Swarm.Checkups;
+namespace Swarm.Daemon.Checkups;
 
 /// <summary>Reports a disk that is full, broken, hanging or slow. Heartbeats do not touch the disk, so nothing else would.</summary>
 /// <param name="measure">Returns the disk's space.</param>

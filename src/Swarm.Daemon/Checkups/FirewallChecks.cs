@@ -6,7 +6,7 @@ using Swarm.Networking.Bridge;
 using Swarm.Networking.Firewalls;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Checkups;
+namespace Swarm.Daemon.Checkups;
 
 /// <summary>
 /// Finds tables of other programs that drop the node's traffic, and writes the commands that let it through. A table that names a link

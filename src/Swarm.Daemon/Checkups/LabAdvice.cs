@@ -1,7 +1,7 @@
-using Swarm.Manager.Checkups;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Checkups;
+namespace Swarm.Daemon.Checkups;
 
 /// <summary>Replaces the advice for servers by that for the nodes of a lab, which have neither systemd nor a time service.</summary>
 internal static class LabAdvice

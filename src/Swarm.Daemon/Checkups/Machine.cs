@@ -2,11 +2,11 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
-using Swarm.Lab.Nodes;
 using Swarm.Linux;
 using Swarm.Networking.Connections;
+using Swarm.Networking.Sandboxes;
 
-namespace Swarm.Checkups;
+namespace Swarm.Daemon.Checkups;
 
 /// <summary>What `swarm doctor` reads from a machine. <see cref="MachineChecks"/> judges it.</summary>
 internal sealed partial record Machine

@@ -1,7 +1,7 @@
 using Swarm.Api.Client;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Checkups;
+namespace Swarm.Daemon.Checkups;
 
 /// <summary>Judges whether a machine can be a node, and says what to do if not.</summary>
 internal static class MachineChecks

@@ -6,7 +6,7 @@ using Swarm.Model;
 using Swarm.Networking.Overlay;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Checkups;
+namespace Swarm.Daemon.Checkups;
 
 /// <summary>Checks this machine, and its connections to other nodes.</summary>
 /// <param name="runtime">Name or path of the OCI runtime.</param>

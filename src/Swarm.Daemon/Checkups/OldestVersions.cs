@@ -1,7 +1,7 @@
 using Swarm.Linux;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Checkups;
+namespace Swarm.Daemon.Checkups;
 
 /// <summary>
 /// Refuses a kernel or an nft that is older than Swarm supports (docs/reference/installation.md). The engine does the same

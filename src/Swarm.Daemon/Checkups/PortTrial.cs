@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Checkups;
+namespace Swarm.Daemon.Checkups;
 
 /// <summary>Tries a published TCP port without knowing its protocol: it opens a connection, and closes it without any data.</summary>
 internal static class PortTrial

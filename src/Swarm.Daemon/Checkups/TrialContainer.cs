@@ -1,14 +1,14 @@
 using System.Net;
 using System.Net.Sockets;
-using Swarm.Engine;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
+using Swarm.Images;
 using Swarm.Linux;
 using Swarm.Networking;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Checkups;
+namespace Swarm.Daemon.Checkups;
 
 /// <summary>
 /// Starts a container as a user would, and asks the kernel what it got. Versions do not tell this: a runtime may ignore a setting

@@ -4,7 +4,7 @@ using Swarm.Engine.Runtime;
 using Swarm.Linux;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Checkups;
+namespace Swarm.Daemon.Checkups;
 
 /// <summary>Judges what the kernel says about the process of a <see cref="TrialContainer"/>: proc(5), cgroups(7).</summary>
 /// <param name="folder">The process's folder in /proc.</param>

@@ -1,6 +1,6 @@
 using Swarm.Api.Authorization;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>Authorization plugins of the API. All are connected before the API accepts requests.</summary>
 internal sealed class AuthorizationPlugins : IDisposable

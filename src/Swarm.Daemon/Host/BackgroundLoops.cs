@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Swarm.Model;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>
 /// Runs loops for the lifetime of their owner. A loop that fails is reported and restarted, because a node without one of

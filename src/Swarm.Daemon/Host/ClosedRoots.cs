@@ -1,7 +1,7 @@
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images.UserNamespaces;
 using Swarm.Linux;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>
 /// Keeps other users of the machine out of the daemon's directories, also those that an earlier version left open. Images and volumes keep

@@ -1,14 +1,14 @@
 using System.Net.Sockets;
 using Swarm.Api.Hosting;
-using Swarm.Commands;
+using Swarm.Daemon.Options;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Records;
-using Swarm.Lab.Nodes;
 using Swarm.Linux;
 using Swarm.Model;
+using Swarm.Networking.Sandboxes;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>Gives containers the API, also across restarts of the daemon, each of which creates new socket files.</summary>
 internal static class ContainerSocket

@@ -3,10 +3,10 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Swarm.Api.Hosting;
-using Swarm.Commands;
+using Swarm.Daemon.Options;
 using Swarm.Linux;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>
 /// Determines the API's listeners. Access to the API is equivalent to root, so TCP without TLS beyond loopback needs an

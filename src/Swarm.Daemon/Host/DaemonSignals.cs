@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Swarm.Linux;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>Handles SIGHUP, SIGQUIT and SIGUSR1 one at a time. A signal that arrives while another is pending is dropped.</summary>
 internal sealed class DaemonSignals : IAsyncDisposable

@@ -1,4 +1,4 @@
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>Locks the data root for one daemon with an advisory lock, which the kernel releases however the process ends.</summary>
 internal static class DataRootClaim

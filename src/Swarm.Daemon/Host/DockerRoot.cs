@@ -1,4 +1,4 @@
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>Recognizes a data root of Docker. It has directories with the same names as ours, in other formats.</summary>
 internal static class DockerRoot

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Swarm.Api.Daemon;
-using Swarm.Commands;
+using Swarm.Daemon.Options;
 using Swarm.Linux;
 using Swarm.Model;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>Describes this node's machine and engine to its managers.</summary>
 internal static class EngineDescription

@@ -1,7 +1,7 @@
-using Swarm.Engine.Runtime;
+using Swarm.Engine.Init;
 using Swarm.Linux;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>
 /// As process 1 of a container, .NET reaps all children, and so takes the exit status of those that the daemon waits for. The daemon

@@ -1,4 +1,4 @@
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>
 /// Decides, from samples a few seconds apart, when a full garbage collection is worth its pause. The pause grows with the live data.

@@ -1,6 +1,6 @@
 using Swarm.Linux;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>A tmpfs for files that must not reach a disk. The kernel keeps it out of swap if it can (Linux 6.4).</summary>
 internal static class MemoryFolder

@@ -1,6 +1,6 @@
 using Swarm.Linux;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>Returns memory to the operating system that the daemon no longer needs (decision 64).</summary>
 internal static class MemoryTrim

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>PID file of the daemon. A stale file is replaced; the file of a running daemon is an error.</summary>
 internal sealed class PidFile : IDisposable

@@ -1,9 +1,9 @@
 using System.Globalization;
 using Swarm.Engine.Records;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images.UserNamespaces;
 using Swarm.Linux;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>
 /// Stores files that must never reach a disk and are mounted into containers. Each owner's files are on a separate

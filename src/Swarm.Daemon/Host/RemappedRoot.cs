@@ -1,10 +1,10 @@
 using System.Globalization;
-using Swarm.Commands;
-using Swarm.Engine;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Daemon.Options;
+using Swarm.Images;
+using Swarm.Images.UserNamespaces;
 using Swarm.Linux;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>
 /// Applies `--userns-remap`, which maps the containers' root to an unprivileged user of this host. All data is then

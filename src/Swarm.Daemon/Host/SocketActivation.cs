@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net.Sockets;
 using Swarm.Linux;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>Takes over listening sockets passed by systemd's socket activation (sd_listen_fds(3)).</summary>
 internal static class SocketActivation

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>Writes the daemon's threads, thread pool and memory use to a file, for SIGQUIT and SIGUSR1.</summary>
 internal static class StateDump

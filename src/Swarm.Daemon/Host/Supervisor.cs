@@ -1,7 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Hosting.Systemd;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>
 /// Notifies systemd, or another supervisor with the same protocol (sd_notify(3)), when the API is ready, that the

@@ -1,4 +1,4 @@
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Host;
 
 /// <summary>The source of chance that a daemon injects into its parts.</summary>
 internal static class SystemRandom

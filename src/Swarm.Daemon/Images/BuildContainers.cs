@@ -1,14 +1,15 @@
 using System.Text;
-using Swarm.Engine.Build;
-using Swarm.Engine.Build.Mounts;
+using Swarm.Builder;
+using Swarm.Builder.Mounts;
+using Swarm.Daemon.Host;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Layers;
 using Swarm.Engine.Shim;
-using Swarm.Lab.Nodes;
+using Swarm.Images.Layers;
 using Swarm.Linux;
+using Swarm.Networking.Sandboxes;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Images;
 
 /// <summary>Runs the containers of RUN steps on this node's container engine.</summary>
 /// <param name="folder">Has one file per step in progress. Steps left by a killed daemon are removed at the next start.</param>

@@ -4,14 +4,14 @@ using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Wire;
-using Swarm.Engine;
+using Swarm.Images;
 using Swarm.Manager.Inventory;
 using Swarm.Manager.Registry;
 using Swarm.Registry;
 using Swarm.RegistryServer.Content;
 using Swarm.RegistryServer.Http;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Images;
 
 /// <summary>The routes below /swarm/content, through which backups read and restore sent files and images.</summary>
 internal sealed class ContentEndpoints(ManagerAccess access, RegistryStorage storage, TimeProvider time)

@@ -1,15 +1,15 @@
 using Microsoft.Extensions.Logging;
-using Swarm.Commands;
-using Swarm.Engine.Build;
-using Swarm.Engine.Images;
-using Swarm.Engine.Layers;
+using Swarm.Builder;
+using Swarm.Daemon.Options;
 using Swarm.Engine.Volumes;
+using Swarm.Images.Images;
+using Swarm.Images.Layers;
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Inventory;
-using Swarm.Manager.Requests;
 using Swarm.RegistryServer.Content;
 using Swarm.Store;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Images;
 
 /// <summary>
 /// Keeps the build cache within its share, and makes room on a disk that is short of it. What is cheapest to get back goes first: the

@@ -1,8 +1,8 @@
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 using Swarm.Rpc.Clients;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Images;
 
 /// <summary>Finds images on other nodes while this node is a member of a cluster.</summary>
 internal sealed class ImagePeers : IImagePeers

@@ -1,8 +1,8 @@
 using Swarm.Engine.Containers;
-using Swarm.Engine.Images;
 using Swarm.Engine.Records;
+using Swarm.Images.Images;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Images;
 
 /// <summary>Tells which containers use an image, and which images services need.</summary>
 internal sealed class ImageUse(ContainerEngine engine, TaskImages ofTasks) : IImageUse

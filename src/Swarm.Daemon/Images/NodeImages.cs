@@ -1,12 +1,12 @@
 using System.Threading.RateLimiting;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 using Swarm.RegistryServer.Content;
 using Swarm.Rpc.Images;
 using Swarm.Rpc.Work;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Images;
 
 /// <summary>Provides this node's images to the cluster.</summary>
 internal sealed class NodeImages : IImageContent

@@ -1,6 +1,6 @@
 using System.Threading.RateLimiting;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Images;
 
 /// <summary>Reads a stream at a rate that it shares with the other streams of the same limiter.</summary>
 internal sealed class RateLimitedStream(Stream content, RateLimiter limiter) : Stream

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 using Swarm.Linux;
 using Swarm.Rpc.Dispatch;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Images;
 
 /// <summary>
 /// Knows which images the cluster's services need, and which this node has pulled for tasks. Both are stored, so that a prune spares the

@@ -1,9 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
-using Swarm.Commands;
+using Swarm.Daemon.Options;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Logging;
 
 /// <summary>Configures logging to standard output, with one line per message.</summary>
 internal static class DaemonLogging

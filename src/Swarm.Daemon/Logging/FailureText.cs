@@ -3,7 +3,7 @@ using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Swarm.Linux;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Logging;
 
 /// <summary>Decides how much of an exception the log shows. A stack trace there always means a fault of Swarm.</summary>
 internal static class FailureText

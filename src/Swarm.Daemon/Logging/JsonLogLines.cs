@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
 using Swarm.Model;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Logging;
 
 /// <summary>Formats --log-format=json: one object per line with dockerd's fields level, msg and time, plus module and error.</summary>
 internal sealed class JsonLogLines(TimeProvider time) : ConsoleFormatter(FormatterName)

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Logging;
 
 /// <summary>Log level filter that a reload can change.</summary>
 internal sealed class LogSwitch(bool debug, LogLevel level)

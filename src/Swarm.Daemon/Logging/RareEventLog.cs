@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Logging;
 
 /// <summary>Writes what the tiny thresholds have caused into the log, which outlives a killed node.</summary>
 internal sealed partial class RareEventLog(TimeProvider time, ILogger logger)

@@ -2,7 +2,7 @@ using System.Net.NetworkInformation;
 using Microsoft.Extensions.Logging;
 using Swarm.Model;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 /// <summary>Checks this machine's addresses whenever the kernel reports a change.</summary>
 internal static class AddressWatcher

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 internal sealed partial class ClusterMember
 {

@@ -1,8 +1,8 @@
 using Swarm.Agent;
-using Swarm.Manager.Certificates;
+using Swarm.Manager.Membership.Certificates;
 using Swarm.Model;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 /// <summary>Applies updates from the managers about the cluster and this node.</summary>
 internal sealed partial class ClusterMember

@@ -2,8 +2,11 @@ using System.Globalization;
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Swarm.Agent;
-using Swarm.Manager.Certificates;
+using Swarm.Daemon.Host;
+using Swarm.Daemon.Networks;
+using Swarm.Daemon.State;
 using Swarm.Manager.Membership;
+using Swarm.Manager.Membership.Certificates;
 using Swarm.Model;
 using Swarm.Proxy;
 using Swarm.Rpc;
@@ -12,11 +15,13 @@ using Swarm.Rpc.Clients;
 using Swarm.Rpc.Dispatch;
 using Swarm.Rpc.Hosting;
 using Swarm.Rpc.Membership;
+using Swarm.Rpc.Volumes;
 using Swarm.Rpc.Work;
 using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Store.Consensus.Raft;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 /// <summary>
 /// A node as part of a cluster: the port for other nodes, the agent, certificate renewal and, on a manager, the manager role.
@@ -311,7 +316,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
 
     internal DepartureClient Departure => new(_channels, Managers, _parts.Random, _parts.Time);
 
-    internal Rpc.Volumes.VolumeDialer Volumes => NodeVolumesClient.Dialer(_channels);
+    internal VolumeDialer Volumes => NodeVolumesClient.Dialer(_channels);
 
     /// <summary>Stops and removes all tasks of this node.</summary>
     internal Task RemoveTasksAsync(CancellationToken cancellation)

@@ -3,7 +3,7 @@ using Swarm.Rpc.Clients;
 using Swarm.Rpc.Hosting;
 using Swarm.Security;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 /// <summary>What a node knows about its managers without a replica of the store.</summary>
 internal static class KnownManagers

@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Store.Replication;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 /// <summary>Returns Docker's warning for a manager that leaves without --force.</summary>
 internal static class LeaveWarning

@@ -1,8 +1,9 @@
 using Swarm.Api;
-using Swarm.Engine;
-using Swarm.Security;
+using Swarm.Daemon.State;
+using Swarm.Images;
+using Swarm.Security.Keys;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 /// <summary>A manager with locked keys. It takes no part in its cluster until it gets the unlock key. Its engine keeps running.</summary>
 internal sealed record LockedSwarm(NodeRecord Record, NodeLock Lock)

@@ -1,9 +1,9 @@
-using Swarm.Manager.Certificates;
+using Swarm.Manager.Membership.Certificates;
 using Swarm.Rpc;
 using Swarm.Rpc.Certificates;
 using Swarm.Rpc.Clients;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 /// <summary>Selects the authority that renews this node's certificate.</summary>
 internal static class NodeRenewal

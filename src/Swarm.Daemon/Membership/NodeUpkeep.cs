@@ -1,12 +1,14 @@
 using System.Collections.Immutable;
 using System.Net.Sockets;
 using Swarm.Agent;
-using Swarm.Checkups;
+using Swarm.Daemon.Checkups;
+using Swarm.Daemon.Host;
+using Swarm.Daemon.Images;
 using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Networking.Overlay;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 /// <summary>The loops with which a member of a cluster watches its disk and its data path, and stores which images it needs.</summary>
 /// <param name="directory">The node's cluster directory.</param>

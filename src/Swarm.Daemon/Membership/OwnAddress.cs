@@ -1,4 +1,4 @@
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 /// <summary>Current host:port at which other nodes reach this one. It can change while the node runs.</summary>
 internal sealed class OwnAddress(string address)

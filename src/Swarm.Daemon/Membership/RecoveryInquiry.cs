@@ -5,10 +5,11 @@ using Swarm.Rpc.Clients;
 using Swarm.Rpc.Dispatch;
 using Swarm.Rpc.Membership;
 using Swarm.Rpc.Wire;
-using Swarm.Security;
+using Swarm.Security.Certificates;
+using Swarm.Security.Tls;
 using Swarm.Store;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 /// <summary>Asks other nodes before a recovery. Workers are asked too, because they know of removals, and may have been promoted.</summary>
 /// <param name="manager"><c>null</c> if this node has not opened its log.</param>

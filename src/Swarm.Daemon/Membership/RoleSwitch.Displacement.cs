@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using Swarm.Daemon.State;
 using Swarm.Rpc.Dispatch;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 /// <summary>Setting the log aside after the cluster was recovered without this manager.</summary>
 internal sealed partial class RoleSwitch

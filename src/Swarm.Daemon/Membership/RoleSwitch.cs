@@ -1,11 +1,13 @@
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using Swarm.Daemon.Managers;
+using Swarm.Daemon.State;
 using Swarm.Model;
 using Swarm.Rpc.Clients;
 using Swarm.Rpc.Hosting;
 using Swarm.Store.Consensus.Raft;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 /// <summary>
 /// Starts and stops the manager role, one change at a time. It follows the role in the node's certificate, and stops at

@@ -1,13 +1,15 @@
 using Swarm.Api;
-using Swarm.Api.Membership;
-using Swarm.Engine;
+using Swarm.Daemon.State;
+using Swarm.Images;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Clients;
 using Swarm.Security;
+using Swarm.Security.Certificates;
+using Swarm.Security.Keys;
 using Swarm.Store.Consensus.Raft;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 /// <summary>Joining a cluster. A new manager gets its vote as a promoted worker does, and the join only waits for that.</summary>
 internal sealed partial class SwarmMembership

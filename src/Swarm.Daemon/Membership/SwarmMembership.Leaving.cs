@@ -1,14 +1,15 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using Swarm.Agent;
-using Swarm.Engine;
+using Swarm.Daemon.State;
+using Swarm.Images;
 using Swarm.Manager.Inventory;
 using Swarm.Model;
 using Swarm.Networking;
 using Swarm.Rpc;
 using Swarm.Rpc.Volumes;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 /// <summary>Leaving the cluster, and cleaning up after a daemon that died while leaving.</summary>
 internal sealed partial class SwarmMembership

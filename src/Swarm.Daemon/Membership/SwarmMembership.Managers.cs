@@ -1,7 +1,8 @@
-using Swarm.Engine;
+using Swarm.Daemon.State;
+using Swarm.Images;
 using Swarm.Rpc;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 /// <summary>Transferring the leadership, and finding managers that moved.</summary>
 internal sealed partial class SwarmMembership

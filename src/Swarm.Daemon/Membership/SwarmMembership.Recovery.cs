@@ -1,16 +1,19 @@
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Swarm.Api;
-using Swarm.Engine;
-using Swarm.Engine.Archives;
-using Swarm.Manager.Backup;
+using Swarm.Daemon.Managers;
+using Swarm.Daemon.State;
+using Swarm.Images;
+using Swarm.Images.Archives;
 using Swarm.Manager.Membership;
+using Swarm.Manager.Operations.Backup;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Rpc.Dispatch;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 using Swarm.Store.Consensus.Raft;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 /// <summary>Recovering the cluster from this manager, after the loss of the others.</summary>
 internal sealed partial class SwarmMembership
@@ -157,7 +160,7 @@ internal sealed partial class SwarmMembership
                 view => ClusterRecovery.Transaction(view, record.NodeId, intent.AdvertiseAddress, intent.Began, heard),
                 linked.Token
             );
-            var survivor = new Rpc.Dispatch.ManagerAddress { NodeId = record.NodeId, Address = intent.AdvertiseAddress };
+            var survivor = new ManagerAddress { NodeId = record.NodeId, Address = intent.AdvertiseAddress };
             member.Managers.TryFollow(store.View.Cluster!.Recoveries, [survivor]);
             RecoveryIntent.Delete(directory);
             _member = member;

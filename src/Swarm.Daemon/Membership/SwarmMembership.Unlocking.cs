@@ -4,12 +4,14 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Swarm.Api;
 using Swarm.Api.Membership;
-using Swarm.Engine;
+using Swarm.Daemon.State;
+using Swarm.Images;
 using Swarm.Rpc;
-using Swarm.Security;
+using Swarm.Security.Certificates;
+using Swarm.Security.Keys;
 using Swarm.Store.Consensus.Raft;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 /// <summary>Resuming cluster membership with the node's keys, which an operator may have to unlock first.</summary>
 internal sealed partial class SwarmMembership

@@ -1,15 +1,21 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Swarm.Api;
-using Swarm.Engine;
-using Swarm.Manager.Certificates;
-using Swarm.Manager.Logs;
+using Swarm.Daemon.Managers;
+using Swarm.Daemon.Networks;
+using Swarm.Daemon.State;
+using Swarm.Images;
+using Swarm.Manager.Features.Updates;
+using Swarm.Manager.Membership.Certificates;
+using Swarm.Manager.Operations.Logs;
 using Swarm.Model;
 using Swarm.Security;
+using Swarm.Security.Certificates;
+using Swarm.Security.Keys;
 using Swarm.Store;
 using Swarm.Store.Consensus.Raft;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Membership;
 
 /// <summary>
 /// Tracks this node's cluster membership, and handles joining and leaving, one change at a time. Cluster data on disk without a
@@ -56,7 +62,7 @@ internal sealed partial class SwarmMembership(
 
     public IObjectStore? Store => _member?.Manager?.Store;
 
-    public Manager.Updates.ImageFollower? Follower => _member?.Manager?.Follower;
+    public ImageFollower? Follower => _member?.Manager?.Follower;
 
     public ServedPort? RegistryPort => _member?.Manager?.RegistryPort;
 

@@ -1,7 +1,7 @@
 using Swarm.Rpc;
 using Swarm.Rpc.Dispatch;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Networks;
 
 /// <summary>
 /// Waits until this node has set up a new attachment. A session that begins during the request cannot report it yet, so the leader

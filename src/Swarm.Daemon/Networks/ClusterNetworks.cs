@@ -3,7 +3,7 @@ using System.Net;
 using Swarm.Model;
 using Swarm.Rpc.Dispatch;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Networks;
 
 /// <summary>
 /// Forwards requests to the current cluster membership. The engine exists before this node joins a cluster and after it leaves.

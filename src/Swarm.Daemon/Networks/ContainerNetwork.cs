@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
-using Swarm.Engine;
 using Swarm.Engine.Containers;
+using Swarm.Images;
 using Swarm.Model;
 using Swarm.Networking;
 using Swarm.Networking.Bridge;
@@ -13,7 +13,7 @@ using Swarm.Rpc.Dispatch;
 using EndpointRequest = Swarm.Engine.Containers.EndpointRequest;
 using NetworkEndpoint = Swarm.Engine.Containers.NetworkEndpoint;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Networks;
 
 /// <summary>
 /// Connects containers to the networks of this node and of the cluster. The managers assign addresses on cluster

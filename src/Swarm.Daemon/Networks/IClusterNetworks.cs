@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using System.Net;
-using Swarm.Engine;
+using Swarm.Images;
 using Swarm.Model;
 using Swarm.Rpc.Dispatch;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Networks;
 
 /// <summary>
 /// Attaches standalone containers of this node to cluster networks. The leader assigns the addresses, so this fails

@@ -5,7 +5,7 @@ using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Rpc.Dispatch;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Networks;
 
 /// <summary>
 /// Stores the attachments of this node's standalone containers to cluster networks, one file each. A restarted daemon

@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
 using System.Net;
 using Swarm.Agent;
-using Swarm.Engine;
+using Swarm.Images;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Clients;
 using Swarm.Rpc.Dispatch;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Networks;
 
 /// <summary>Attaches standalone containers to cluster networks by requests to the leader.</summary>
 internal sealed class MemberNetworks(DispatcherClient managers, NodeAgent agent, TimeProvider time) : IClusterNetworks

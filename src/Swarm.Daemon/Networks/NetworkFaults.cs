@@ -1,7 +1,7 @@
-using Swarm.Engine;
+using Swarm.Images;
 using Swarm.Networking;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Networks;
 
 /// <summary>Converts errors of the networking project to API errors.</summary>
 internal static class NetworkFaults

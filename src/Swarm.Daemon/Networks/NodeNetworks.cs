@@ -6,7 +6,7 @@ using Swarm.Networking.Bridge;
 using Swarm.Networking.Networks;
 using Swarm.Networking.Sandboxes;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Networks;
 
 /// <summary>The node's networks for the API's /networks routes.</summary>
 internal sealed class NodeNetworks(BridgeNetworks networks, ContainerEngine containers) : INetworkCatalog

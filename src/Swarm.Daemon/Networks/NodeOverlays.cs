@@ -5,7 +5,7 @@ using Swarm.Networking;
 using Swarm.Networking.Bridge;
 using Swarm.Rpc.Dispatch;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Networks;
 
 /// <summary>Adapts this node's networks to the agent's interface for cluster networks.</summary>
 internal sealed class NodeOverlays(BridgeNetworks networks, LocalAttachments attachments) : INodeNetworks

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
+using Swarm.Daemon.State;
 using Swarm.Model;
 using Swarm.Networking.Netlink;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Networks;
 
 /// <summary>Reads the networks of this machine, which the cluster's networks must fit.</summary>
 internal static class NodeSubnets

@@ -1,9 +1,10 @@
+using Swarm.Daemon.State;
 using Swarm.Model;
 using Swarm.Networking.Firewalls;
 using Swarm.Networking.Netlink;
 using Swarm.Networking.Networks;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Networks;
 
 /// <summary>Remembers the subnets, the MTU and the firewall that the managers were told, and notices when the machine has others.</summary>
 /// <param name="record">Returns the node's current record.</param>

@@ -1,8 +1,9 @@
 using System.Text.Json;
+using Swarm.Builder;
 using Swarm.Engine;
-using Swarm.Engine.Build;
+using Swarm.Images;
 
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>The key builder.gc of daemon.json. Like dockerd, it ignores the case of names, and those that it does not know.</summary>
 /// <param name="IsEnabled">Is <c>null</c> to follow the cluster's automatic cleanup.</param>

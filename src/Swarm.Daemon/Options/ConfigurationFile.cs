@@ -1,7 +1,8 @@
 using System.Text.Json;
 using Swarm.Engine.Configuration;
+using Swarm.Linux;
 
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>
 /// Reads daemon.json. It has the same settings as the command line, some under other keys. Unknown keys are refused,

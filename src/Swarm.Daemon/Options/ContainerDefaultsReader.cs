@@ -1,12 +1,12 @@
 using System.Globalization;
 using System.Net;
-using Swarm.Engine;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Runtime;
+using Swarm.Images;
 
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>Reads the flags that set defaults for containers.</summary>
 internal static class ContainerDefaultsReader

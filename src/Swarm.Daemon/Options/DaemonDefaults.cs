@@ -1,4 +1,4 @@
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>Names, paths and other defaults that depend on how the daemon was invoked.</summary>
 /// <param name="ConfigFile">Read if it exists. `null` reads a file only if one is specified.</param>

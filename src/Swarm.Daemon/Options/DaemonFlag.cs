@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
 
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>A flag of the daemon, and usually a key of its configuration file.</summary>
 /// <param name="Name">Name without the dashes.</param>

@@ -1,4 +1,4 @@
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>All flags of dockerd 28 on Linux, and a few of Swarm's own.</summary>
 internal static class DaemonFlags

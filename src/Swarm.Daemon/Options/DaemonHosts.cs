@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>
 /// Parses the daemon's -H values: unix://path, tcp://[host][:port], a path, host:port, or fd://[number] for a socket

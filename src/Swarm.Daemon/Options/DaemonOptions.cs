@@ -2,11 +2,11 @@ using System.Collections.Immutable;
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Swarm.Engine.Configuration;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images.UserNamespaces;
 using Swarm.Registry;
 using Swarm.Store.Consensus.Raft;
 
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>Configuration of a node's daemon. Names and meanings follow dockerd's where it has the same setting.</summary>
 public sealed record DaemonOptions

@@ -1,10 +1,11 @@
 using System.Globalization;
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Swarm.Api.Http;
 using Swarm.Engine.Configuration;
 using Swarm.Store.Consensus.Raft;
 
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>
 /// Combines the command line and the configuration file into options. Reports every error before the daemon changes
@@ -95,7 +96,7 @@ internal sealed class DaemonOptionsReader(DaemonDefaults defaults, FlagValues co
 
         if (
             Environment.GetEnvironmentVariable("DOCKER_MIN_API_VERSION") is { Length: > 0 } minimum
-            && Swarm.Api.Http.ApiVersion.ValidateMinimum(minimum) is { } error
+            && ApiVersion.ValidateMinimum(minimum) is { } error
         )
         {
             throw new FlagException($"invalid DOCKER_MIN_API_VERSION: {error}");

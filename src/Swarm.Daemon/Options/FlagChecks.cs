@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
 
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>Validates single flag values. Each method returns an error, worded like Docker's where it has one, or `null`.</summary>
 internal static partial class FlagChecks

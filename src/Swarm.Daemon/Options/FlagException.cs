@@ -1,4 +1,4 @@
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>The daemon's command line or configuration is invalid. The message is one line for the user.</summary>
 /// <param name="pointsToHelp">The command line itself is invalid, so the error refers to --help.</param>

@@ -1,4 +1,4 @@
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>Type of a daemon flag's value, and the effect of repeating the flag.</summary>
 internal enum FlagKind

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using Swarm.Engine;
 
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>Converts flag values to their types.</summary>
 internal static class FlagValueExtensions

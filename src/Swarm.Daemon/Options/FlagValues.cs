@@ -1,4 +1,4 @@
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>Given flags with their values as text, in order. The values are valid but not yet converted.</summary>
 internal sealed class FlagValues

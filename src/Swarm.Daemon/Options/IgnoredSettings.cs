@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>Finds the values of daemon.json that the daemon would ignore. It starts with them, but `--validate` fails.</summary>
 internal static class IgnoredSettings

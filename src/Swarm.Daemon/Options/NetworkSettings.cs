@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using Swarm.Networking.Ipam;
 
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>Settings of the default bridge network, and defaults for other networks of this node.</summary>
 public sealed record NetworkSettings

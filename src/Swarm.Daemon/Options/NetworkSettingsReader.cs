@@ -5,7 +5,7 @@ using System.Net.Sockets;
 using Swarm.Networking;
 using Swarm.Networking.Ipam;
 
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>Reads the flags of the default bridge network.</summary>
 internal static class NetworkSettingsReader

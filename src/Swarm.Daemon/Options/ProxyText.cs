@@ -1,4 +1,4 @@
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>Hides the user name and password in a proxy's URL.</summary>
 internal static class ProxyText

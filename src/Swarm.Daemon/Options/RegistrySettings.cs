@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Net;
-using Swarm.Lab.Nodes;
+using Swarm.Networking.Sandboxes;
 using Swarm.Registry;
 
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>Reads the flags for registries and proxies.</summary>
 internal static class RegistrySettings

@@ -1,9 +1,8 @@
 using System.Globalization;
 using Swarm.Api.Daemon;
-using Swarm.Commands;
 using Swarm.Engine.Runtime;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Options;
 
 /// <summary>Active configuration: the options at startup, updated by reloads. Replaced atomically.</summary>
 internal sealed class RunningConfiguration(DaemonOptions started)

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>An OCI runtime from the configuration file.</summary>
 /// <param name="Program">A path, or a name to search for.</param>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Swarm.Engine.Configuration;
 
-namespace Swarm.Commands;
+namespace Swarm.Daemon.Options;
 
 /// <summary>Registers the built-in runtimes and the configured ones.</summary>
 internal static class RuntimeSettings

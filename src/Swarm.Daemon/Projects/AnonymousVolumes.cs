@@ -7,7 +7,7 @@ using Swarm.Engine.Volumes;
 using Swarm.Model;
 using Swarm.Model.Templates;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Projects;
 
 /// <summary>Gives names to the anonymous volumes of a task, so that the managers can pass them on to its successor.</summary>
 internal static class AnonymousVolumes

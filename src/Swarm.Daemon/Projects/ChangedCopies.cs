@@ -1,8 +1,8 @@
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 using Swarm.Linux;
 using Swarm.Model;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Projects;
 
 /// <summary>Keeps the copies of sent files that ended tasks have changed, as ROOT/SERVICE.TIME.TASK.N. Thread-safe.</summary>
 internal sealed class ChangedCopies(string root, TimeProvider time)

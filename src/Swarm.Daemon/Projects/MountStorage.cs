@@ -5,7 +5,7 @@ using Swarm.Linux;
 using Swarm.Model;
 using ContainerStatus = Swarm.Model.ContainerStatus;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Projects;
 
 /// <summary>Says what is behind a mount on this node. It never touches a file server, which may hang.</summary>
 internal sealed class MountStorage(ContainerEngine engine, DockerPaths docker)

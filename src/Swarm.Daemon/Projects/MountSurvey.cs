@@ -4,7 +4,7 @@ using Swarm.Engine.Volumes;
 using Swarm.Model;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Projects;
 
 /// <summary>Tells the managers what is behind the sources of mounts on this node.</summary>
 internal sealed class MountSurvey(ContainerEngine engine, DockerPaths docker, ProjectFiles projects)

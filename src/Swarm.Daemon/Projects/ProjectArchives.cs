@@ -3,15 +3,15 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
-using Swarm.Engine;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Registry;
 using Swarm.RegistryServer.Content;
 using Swarm.RegistryServer.Http;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Projects;
 
 /// <summary>
 /// Keeps large archives of compose projects out of the Raft log. The managers store them encrypted, with the content of the registry.

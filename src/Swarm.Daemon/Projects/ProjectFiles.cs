@@ -1,17 +1,17 @@
 using System.Collections.Concurrent;
 using Swarm.Agent;
-using Swarm.Engine;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Images;
 using Swarm.Engine.Records;
-using Swarm.Engine.UserNamespaces;
 using Swarm.Engine.Volumes;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Images;
+using Swarm.Images.UserNamespaces;
 using Swarm.Linux;
 using Swarm.Model;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Projects;
 
 /// <summary>
 /// Provides the files of compose projects to tasks: in a volume, in a read-only copy that tasks share, or in a copy of the task's own.

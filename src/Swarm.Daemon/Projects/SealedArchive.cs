@@ -1,6 +1,6 @@
-using Swarm.Security;
+using Swarm.Security.Keys;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Projects;
 
 /// <summary>
 /// Encrypts the archive of a project. Format 2 is the byte 2 and a box of <see cref="SealedBytes"/> for each chunk, whose purpose has the

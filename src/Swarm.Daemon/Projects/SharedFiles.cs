@@ -1,15 +1,16 @@
 using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
-using Swarm.Engine.Archives;
+using Swarm.Daemon.Host;
 using Swarm.Engine.Containers;
-using Swarm.Engine.Images;
-using Swarm.Engine.UserNamespaces;
 using Swarm.Engine.Volumes;
+using Swarm.Images.Archives;
+using Swarm.Images.Images;
+using Swarm.Images.UserNamespaces;
 using Swarm.Linux;
 using Swarm.Model;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Projects;
 
 /// <summary>
 /// Keeps what the tasks of a node share of sent files: each large archive, and each read-only copy. An entry is ROOT/HASH/content, and

@@ -4,7 +4,7 @@ using Swarm.Engine.Records;
 using Swarm.Model;
 using Swarm.Model.Templates;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Projects;
 
 /// <summary>Gives a task with data what it has under Compose: one host name, and the time to import its first data.</summary>
 internal sealed class StatefulTasks(ContainerEngine engine, ProjectFiles projects, MountStorage storage)

@@ -1,18 +1,21 @@
 using System.Collections.Immutable;
 using System.Text;
 using Swarm.Agent;
-using Swarm.Engine;
+using Swarm.Daemon.Images;
+using Swarm.Daemon.Projects;
 using Swarm.Engine.Containers;
-using Swarm.Engine.Images;
 using Swarm.Engine.Logs;
 using Swarm.Engine.Records;
+using Swarm.Images;
+using Swarm.Images.Images;
 using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Model.Templates;
+using Swarm.Registry;
 using ContainerCreateRequest = Swarm.Engine.Containers.Wire.ContainerCreateRequest;
 using ContainerStatus = Swarm.Model.ContainerStatus;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Tasks;
 
 /// <summary>Runs the cluster's tasks as containers of this node's engine. Finds a task's container by its label.</summary>
 /// <param name="description">This node's description for the managers.</param>
@@ -106,7 +109,7 @@ internal sealed class ContainerExecutor(
         {
             throw new TaskRejectedException(e.Message)
             {
-                Obstacle = Swarm.Registry.LabRoute.SaysOffline(e.Message) ? TaskObstacle.Offline : TaskObstacle.NoImage,
+                Obstacle = LabRoute.SaysOffline(e.Message) ? TaskObstacle.Offline : TaskObstacle.NoImage,
             };
         }
     }

@@ -3,7 +3,7 @@ using Swarm.Api.Http;
 using Swarm.Engine.Containers;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Tasks;
 
 /// <summary>Converts between the byte streams of an exec and the messages exchanged with a client on another node.</summary>
 internal sealed class ExecStream : ConnectionStream

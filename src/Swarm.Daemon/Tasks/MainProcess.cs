@@ -1,8 +1,8 @@
-using Swarm.Engine;
 using Swarm.Engine.Containers;
+using Swarm.Images;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Tasks;
 
 /// <summary>Connects the client of `service run` to a container that is about to start, and ends the container with the call.</summary>
 internal sealed class MainProcess(ContainerEngine engine, Container container)

@@ -1,9 +1,10 @@
+using Swarm.Daemon.Host;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Stats;
 using Swarm.Model;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Tasks;
 
 /// <summary>Reads the counters of this node and its tasks when a manager asks for them.</summary>
 internal sealed class NodeMeter(ContainerEngine engine, ProxyTraffic traffic, TimeProvider time)

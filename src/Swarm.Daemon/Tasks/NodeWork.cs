@@ -4,19 +4,22 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Swarm.Agent;
-using Swarm.Engine;
+using Swarm.Daemon.Images;
+using Swarm.Daemon.Projects;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Exec;
 using Swarm.Engine.Logs;
 using Swarm.Engine.Shim;
+using Swarm.Images;
 using Swarm.Linux;
+using Swarm.Networking.Bridge;
 using Swarm.Networking.Floating;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 using Swarm.Security;
 using Swarm.Security.Audit;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Tasks;
 
 /// <summary>Serves requests about this node's images, and the containers of its tasks. Other containers are not accessible.</summary>
 internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, NodeImages images, NodePrune prune, NodeMeter meter)
@@ -118,7 +121,7 @@ internal sealed class NodeWork(ContainerEngine engine, INodeNetworks networks, N
     public Task<CheckupResponse> CheckupAsync(NodeIdentity caller, CheckupRequest request, CancellationToken cancellation) =>
         Checkup.RunAsync(request, cancellation);
 
-    internal required Networking.Bridge.BridgeNetworks Bridge { private get; init; }
+    internal required BridgeNetworks Bridge { private get; init; }
 
     public async Task<EncryptionTrialResponse> TryEncryptionAsync(
         NodeIdentity caller,

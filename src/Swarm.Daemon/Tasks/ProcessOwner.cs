@@ -1,7 +1,7 @@
 using Swarm.Engine.Containers;
 using Swarm.Linux;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Tasks;
 
 /// <summary>Names the task or container that has a process. The cgroup of a container has its id as a name.</summary>
 internal static class ProcessOwner

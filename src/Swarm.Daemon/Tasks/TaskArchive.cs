@@ -1,14 +1,14 @@
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using Swarm.Engine;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Files;
+using Swarm.Images;
 using Swarm.Linux;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Tasks;
 
 /// <summary>Serves `cp` for a task of this node. Archives are read and written by blocking code, so they pass through a pipe.</summary>
 /// <param name="find">Returns the container of a task.</param>

@@ -3,14 +3,14 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Swarm.Engine;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Records;
+using Swarm.Images;
 using Swarm.Model;
 using Swarm.Model.Templates;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Tasks;
 
 /// <summary>Converts a task to a container request, with the labels by which Docker's tools recognize it.</summary>
 internal static class TaskContainer

@@ -1,11 +1,12 @@
 using System.Globalization;
 using Swarm.Agent;
-using Swarm.Engine.Containers;
+using Swarm.Daemon.Host;
+using Swarm.Daemon.Projects;
 using Swarm.Engine.Records;
 using Swarm.Model;
 using Swarm.Model.Templates;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Tasks;
 
 /// <summary>Stores each task's secrets and configs as files, from before its container is created until it has exited.</summary>
 internal sealed class TaskFiles(PrivateFolders folders)

@@ -1,7 +1,7 @@
 using Swarm.Engine.Containers;
 using Swarm.Model;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Volumes;
 
 /// <summary>Shows a freeze that lasts, and one that has reached its deadline.</summary>
 internal static class FreezeConditions

@@ -1,13 +1,14 @@
 using System.Collections.Immutable;
-using Swarm.Engine;
+using Swarm.Daemon.Tasks;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Volumes;
+using Swarm.Images;
 using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Volumes;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Volumes;
 
 /// <summary>Serves the requests of managers about this node's volumes, and sends offered volumes to other nodes.</summary>
 /// <param name="idMap">See <see cref="OfferedVolume.IdMap"/>.</param>

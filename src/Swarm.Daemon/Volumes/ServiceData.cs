@@ -1,5 +1,8 @@
 using System.Collections.Immutable;
 using Swarm.Agent;
+using Swarm.Daemon.Host;
+using Swarm.Daemon.Projects;
+using Swarm.Daemon.Tasks;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Records;
 using Swarm.Engine.Volumes;
@@ -7,7 +10,7 @@ using Swarm.Model;
 using Swarm.Rpc.Dispatch;
 using Swarm.Rpc.Volumes;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Volumes;
 
 /// <summary>Follows what the leader says about the volumes of services, and reports the risks that only this node can see.</summary>
 internal sealed class ServiceData(ContainerEngine engine, TimeProvider time)

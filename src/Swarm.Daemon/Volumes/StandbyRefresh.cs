@@ -2,7 +2,7 @@ using Swarm.Engine.Volumes;
 using Swarm.Rpc.Clients;
 using Swarm.Rpc.Volumes;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Volumes;
 
 /// <summary>One pass on the node of a standby: it fetches most changes while the tasks run, and the rest in one freeze.</summary>
 internal sealed class StandbyRefresh(VolumeStore volumes, NodeVolumesClient source, StandbyPass pass, TimeProvider time)

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Swarm.Rpc;
 using Swarm.Rpc.Volumes;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Volumes;
 
 /// <summary>Remembers which other node may read which volume of this one, by the id of the new copy. Thread-safe.</summary>
 internal sealed class VolumeOffers(TimeProvider time)

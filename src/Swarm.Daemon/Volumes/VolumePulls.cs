@@ -1,11 +1,11 @@
-using Swarm.Engine;
-using Swarm.Engine.Images;
 using Swarm.Engine.Volumes;
+using Swarm.Images;
+using Swarm.Images.Images;
 using Swarm.Rpc;
 using Swarm.Rpc.Clients;
 using Swarm.Rpc.Volumes;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Volumes;
 
 /// <summary>
 /// Runs the passes that fill this node's incoming copies, so that they outlive a leader. Each copy has one job at a time.

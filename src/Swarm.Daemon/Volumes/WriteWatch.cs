@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Swarm.Engine.Volumes;
 using Swarm.Rpc.Volumes;
 
-namespace Swarm.Daemon;
+namespace Swarm.Daemon.Volumes;
 
 /// <summary>Looks for the first write to each volume that the leader has asked about.</summary>
 internal sealed class WriteWatch(VolumeStore volumes, TimeProvider time)

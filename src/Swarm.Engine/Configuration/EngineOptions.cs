@@ -1,4 +1,4 @@
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images.UserNamespaces;
 
 namespace Swarm.Engine.Configuration;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Swarm.Linux;
 
 namespace Swarm.Engine.Configuration;
 

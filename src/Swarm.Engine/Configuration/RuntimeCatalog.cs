@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Swarm.Images;
 
 namespace Swarm.Engine.Configuration;
 

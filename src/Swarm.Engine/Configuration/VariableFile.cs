@@ -1,3 +1,5 @@
+using Swarm.Linux;
+
 namespace Swarm.Engine.Configuration;
 
 /// <summary>

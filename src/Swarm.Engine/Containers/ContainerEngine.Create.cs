@@ -1,9 +1,10 @@
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Files;
-using Swarm.Engine.Images;
+using Swarm.Engine.Init;
 using Swarm.Engine.Records;
-using Swarm.Engine.Runtime;
 using Swarm.Engine.Volumes;
+using Swarm.Images;
+using Swarm.Images.Images;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Containers;

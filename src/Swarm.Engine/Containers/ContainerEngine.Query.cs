@@ -1,9 +1,10 @@
-using Swarm.Engine.Archives;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Devices;
-using Swarm.Engine.Images;
-using Swarm.Engine.Layers;
 using Swarm.Engine.Records;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Images;
+using Swarm.Images.Layers;
 
 namespace Swarm.Engine.Containers;
 

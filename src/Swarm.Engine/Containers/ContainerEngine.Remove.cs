@@ -1,5 +1,6 @@
 using System.Globalization;
 using Swarm.Engine.Records;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

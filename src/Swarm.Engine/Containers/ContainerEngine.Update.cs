@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Runtime;
+using Swarm.Images;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Containers;

@@ -1,12 +1,13 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Swarm.Engine.Configuration;
-using Swarm.Engine.Events;
-using Swarm.Engine.Images;
-using Swarm.Engine.Layers;
 using Swarm.Engine.Runtime;
 using Swarm.Engine.Shim;
 using Swarm.Engine.Volumes;
+using Swarm.Images;
+using Swarm.Images.Events;
+using Swarm.Images.Images;
+using Swarm.Images.Layers;
 
 namespace Swarm.Engine.Containers;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Swarm.Engine.Events;
 using Swarm.Engine.Records;
+using Swarm.Images.Events;
 
 namespace Swarm.Engine.Containers;
 

@@ -1,11 +1,10 @@
 using Microsoft.Extensions.Logging;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Files;
-using Swarm.Engine.Layers;
-using Swarm.Engine.Records;
-using Swarm.Engine.Runtime;
-using Swarm.Engine.UserNamespaces;
 using Swarm.Engine.Volumes;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Layers;
+using Swarm.Images.UserNamespaces;
 
 namespace Swarm.Engine.Containers;
 

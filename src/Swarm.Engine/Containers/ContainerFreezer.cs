@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Swarm.Engine.Records;
 using Swarm.Engine.Runtime;
 using Swarm.Engine.Stats;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

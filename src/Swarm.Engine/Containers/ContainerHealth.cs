@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Exec;
 using Swarm.Engine.Health;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Swarm.Engine.Records;
 using Swarm.Engine.Shim;
+using Swarm.Images;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Containers;

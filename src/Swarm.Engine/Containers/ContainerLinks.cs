@@ -1,6 +1,7 @@
 using System.Globalization;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Records;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

@@ -1,6 +1,6 @@
 using Swarm.Engine.Records;
-using Swarm.Engine.Runtime;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images;
+using Swarm.Images.UserNamespaces;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Containers;

@@ -4,6 +4,7 @@ using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Records;
 using Swarm.Engine.Runtime;
 using Swarm.Engine.Stats;
+using Swarm.Images;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Containers;

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Swarm.Engine.Records;
+using Swarm.Images;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Containers;

@@ -2,9 +2,11 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Swarm.Engine.Configuration;
+using Swarm.Engine.Init;
 using Swarm.Engine.Records;
 using Swarm.Engine.Runtime;
 using Swarm.Engine.Shim;
+using Swarm.Images;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Containers;

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Swarm.Engine.Records;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Records;
 using Swarm.Engine.Shim;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images.UserNamespaces;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Containers;

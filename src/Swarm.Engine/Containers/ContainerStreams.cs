@@ -4,6 +4,7 @@ using Swarm.Engine.Configuration;
 using Swarm.Engine.Records;
 using Swarm.Engine.Shim;
 using Swarm.Engine.Streams;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

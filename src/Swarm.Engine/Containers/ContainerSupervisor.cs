@@ -2,6 +2,7 @@ using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Swarm.Engine.Records;
 using Swarm.Engine.Shim;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

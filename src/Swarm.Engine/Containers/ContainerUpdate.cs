@@ -1,4 +1,5 @@
 using Swarm.Engine.Containers.Wire;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

@@ -1,4 +1,5 @@
 using Swarm.Engine.Volumes;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

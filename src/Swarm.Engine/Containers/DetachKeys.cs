@@ -1,3 +1,5 @@
+using Swarm.Images;
+
 namespace Swarm.Engine.Containers;
 
 /// <summary>

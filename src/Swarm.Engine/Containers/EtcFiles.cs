@@ -3,6 +3,7 @@ using System.Net;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Records;
+using Swarm.Images;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Containers;

@@ -1,6 +1,6 @@
-using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Exec;
 using Swarm.Engine.Shim;
+using Swarm.Images;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Containers;

@@ -5,10 +5,11 @@ using System.Text.Json;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Exec;
-using Swarm.Engine.Layers;
 using Swarm.Engine.Records;
 using Swarm.Engine.Runtime;
 using Swarm.Engine.Shim;
+using Swarm.Images;
+using Swarm.Images.Layers;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Containers;

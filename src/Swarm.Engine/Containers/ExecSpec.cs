@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Swarm.Engine.Exec;
 using Swarm.Engine.Runtime;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

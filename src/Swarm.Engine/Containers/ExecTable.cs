@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Swarm.Images;
 using Swarm.Model;
 
 namespace Swarm.Engine.Containers;

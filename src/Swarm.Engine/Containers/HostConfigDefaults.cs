@@ -2,6 +2,7 @@ using Swarm.Engine.Configuration;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Runtime;
 using Swarm.Engine.Security;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

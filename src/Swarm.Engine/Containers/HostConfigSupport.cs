@@ -3,7 +3,8 @@ using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Devices;
 using Swarm.Engine.Health;
 using Swarm.Engine.Runtime;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images;
+using Swarm.Images.UserNamespaces;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Containers;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Logs.Forwarding;
 using Swarm.Engine.Records;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Logs.Forwarding;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Records;
 using Swarm.Engine.Volumes;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

@@ -4,6 +4,7 @@ using System.Text;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Records;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
 using Swarm.Engine.Containers.Wire;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Swarm.Engine.Containers.Wire;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

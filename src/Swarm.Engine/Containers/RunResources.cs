@@ -1,8 +1,9 @@
 using Swarm.Engine.Configuration;
-using Swarm.Engine.Layers;
 using Swarm.Engine.Records;
 using Swarm.Engine.Runtime;
 using Swarm.Engine.Volumes;
+using Swarm.Images;
+using Swarm.Images.Layers;
 
 namespace Swarm.Engine.Containers;
 

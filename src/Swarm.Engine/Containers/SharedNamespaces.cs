@@ -1,4 +1,5 @@
 using Swarm.Engine.Records;
+using Swarm.Images;
 
 namespace Swarm.Engine.Containers;
 

@@ -1,5 +1,5 @@
-using Swarm.Engine.Archives;
 using Swarm.Engine.Volumes;
+using Swarm.Images.Archives;
 
 namespace Swarm.Engine.Containers;
 

@@ -1,4 +1,5 @@
-using Swarm.Engine.Archives;
+using Swarm.Images;
+using Swarm.Images.Archives;
 
 namespace Swarm.Engine.Containers;
 

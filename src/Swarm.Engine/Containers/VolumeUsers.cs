@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Events;
 using Swarm.Engine.Records;
 using Swarm.Engine.Volumes;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Events;
 
 namespace Swarm.Engine.Containers;
 

@@ -1,9 +1,10 @@
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using Swarm.Engine.Archives;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.UserNamespaces;
 using Swarm.Linux;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using static Swarm.Images.Archives.DirectoryCalls;
 
 namespace Swarm.Engine.Files;
 

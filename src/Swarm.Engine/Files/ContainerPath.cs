@@ -1,3 +1,5 @@
+using Swarm.Images;
+
 namespace Swarm.Engine.Files;
 
 /// <summary>An absolute, normalized path in a container, as specified by a client.</summary>

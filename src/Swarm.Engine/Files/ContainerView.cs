@@ -1,8 +1,9 @@
 using System.Runtime.ExceptionServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Records;
+using Swarm.Images;
+using Swarm.Images.Archives;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Files;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 
 namespace Swarm.Engine.Files;
 

@@ -1,7 +1,8 @@
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using Swarm.Engine.Archives;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using static Swarm.Images.Archives.DirectoryCalls;
 
 namespace Swarm.Engine.Files;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Swarm.Linux;
 
-namespace Swarm.Engine.Runtime;
+namespace Swarm.Engine.Init;
 
 /// <summary>
 /// Finds the program that runs as pid 1 in containers with --init: the host's docker-init, or else the built-in one,

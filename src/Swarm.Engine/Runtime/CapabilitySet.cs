@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Swarm.Engine.Security;
+using Swarm.Images;
 
 namespace Swarm.Engine.Runtime;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Swarm.Engine.Devices;
+using Swarm.Images;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Runtime;

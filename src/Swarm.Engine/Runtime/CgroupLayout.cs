@@ -1,3 +1,4 @@
+using Swarm.Images;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Runtime;

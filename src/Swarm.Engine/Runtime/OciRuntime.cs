@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Records;
+using Swarm.Images;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Runtime;

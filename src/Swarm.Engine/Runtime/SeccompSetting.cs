@@ -1,3 +1,5 @@
+using Swarm.Images;
+
 namespace Swarm.Engine.Runtime;
 
 /// <summary>Validates the seccomp profile of the daemon's configuration.</summary>

@@ -1,4 +1,5 @@
 using Swarm.Engine.Configuration;
+using Swarm.Images;
 
 namespace Swarm.Engine.Runtime;
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Swarm.Engine.Containers.Wire;
+using Swarm.Images;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Runtime;

@@ -1,6 +1,7 @@
 using System.Globalization;
-using Swarm.Engine.Containers;
+using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Records;
+using Swarm.Images;
 
 namespace Swarm.Engine.Runtime;
 
@@ -74,7 +75,7 @@ internal static class SpecMounts
         return asked.Exists(mode => mode is "slave" or "rslave") ? "rslave" : null;
     }
 
-    private static bool ForcesRecursion(Containers.Wire.MountRequest mount) => mount.BindOptions?.ReadOnlyForceRecursive == true;
+    private static bool ForcesRecursion(MountRequest mount) => mount.BindOptions?.ReadOnlyForceRecursive == true;
 
     private static IEnumerable<OciMount> System(SpecInput input)
     {

@@ -1,4 +1,5 @@
 using Swarm.Engine.Containers.Wire;
+using Swarm.Images;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Runtime;

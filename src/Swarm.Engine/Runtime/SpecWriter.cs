@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using Swarm.Engine.Configuration;
-using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Devices;
 using Swarm.Engine.Records;
 using Swarm.Engine.Security;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images;
+using Swarm.Images.UserNamespaces;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Runtime;

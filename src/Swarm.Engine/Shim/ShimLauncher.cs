@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Runtime;
+using Swarm.Images;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Shim;

@@ -1,5 +1,5 @@
-using Swarm.Engine.Archives;
-using Swarm.Engine.Runtime;
+using Swarm.Images;
+using Swarm.Images.Archives;
 
 namespace Swarm.Engine.Volumes;
 

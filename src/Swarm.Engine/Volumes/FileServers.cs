@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Swarm.Images;
 
 namespace Swarm.Engine.Volumes;
 

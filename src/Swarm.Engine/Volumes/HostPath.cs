@@ -1,11 +1,12 @@
 using System.Text;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Configuration;
-using Swarm.Engine.Layers;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Layers;
+using Swarm.Images.UserNamespaces;
 using Swarm.Linux;
 using Swarm.Model;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using static Swarm.Images.Archives.DirectoryCalls;
 
 namespace Swarm.Engine.Volumes;
 

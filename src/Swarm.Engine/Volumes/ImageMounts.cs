@@ -1,6 +1,7 @@
-using Swarm.Engine.Images;
-using Swarm.Engine.Layers;
 using Swarm.Engine.Records;
+using Swarm.Images;
+using Swarm.Images.Images;
+using Swarm.Images.Layers;
 
 namespace Swarm.Engine.Volumes;
 

@@ -1,7 +1,8 @@
-using Swarm.Engine.Layers;
 using Swarm.Engine.Volumes.Transfer;
+using Swarm.Images.Layers;
+using Swarm.Images.UserNamespaces;
 using Swarm.Linux;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using static Swarm.Images.Archives.DirectoryCalls;
 
 namespace Swarm.Engine.Volumes;
 
@@ -98,7 +99,7 @@ public sealed class IncomingCopy
     }
 
     /// <summary>Makes a new copy whole, from a <see cref="TreeUpload"/>.</summary>
-    internal void Receive(Stream tree, UserNamespaces.IdMap ids, CancellationToken cancellation)
+    internal void Receive(Stream tree, IdMap ids, CancellationToken cancellation)
     {
         Apply(new TreeReader(tree, ids));
         tree.CopyTo(Stream.Null);

@@ -2,10 +2,10 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Files;
-using Swarm.Engine.UserNamespaces;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using Swarm.Images.Archives;
+using Swarm.Images.UserNamespaces;
+using static Swarm.Images.Archives.DirectoryCalls;
 
 namespace Swarm.Engine.Volumes;
 

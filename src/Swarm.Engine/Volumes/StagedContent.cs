@@ -1,9 +1,9 @@
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Layers;
+using Swarm.Images.Archives;
+using Swarm.Images.Layers;
 using Swarm.Linux;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using static Swarm.Images.Archives.DirectoryCalls;
 
 namespace Swarm.Engine.Volumes;
 

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 
 namespace Swarm.Engine.Volumes;
 

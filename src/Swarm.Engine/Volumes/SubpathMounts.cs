@@ -1,5 +1,7 @@
 using Microsoft.Win32.SafeHandles;
 using Swarm.Engine.Records;
+using Swarm.Images;
+using Swarm.Images.Layers;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Volumes;
@@ -73,7 +75,7 @@ internal static class SubpathMounts
 
         foreach (var mountPoint in Directory.EnumerateFileSystemEntries(folder))
         {
-            Layers.OverlayMount.Unmount(mountPoint);
+            OverlayMount.Unmount(mountPoint);
             if (Directory.Exists(mountPoint))
             {
                 Directory.Delete(mountPoint);

@@ -1,6 +1,6 @@
-using Swarm.Engine.Archives;
-using Swarm.Engine.Layers;
 using Swarm.Engine.Volumes.Transfer;
+using Swarm.Images.Archives;
+using Swarm.Images.Layers;
 
 namespace Swarm.Engine.Volumes;
 

@@ -1,8 +1,9 @@
-using Swarm.Engine.Archives;
-using Swarm.Engine.Layers;
-using Swarm.Engine.UserNamespaces;
 using Swarm.Engine.Volumes.Transfer;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Layers;
+using Swarm.Images.UserNamespaces;
+using static Swarm.Images.Archives.DirectoryCalls;
 
 namespace Swarm.Engine.Volumes;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Volumes;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
-using Swarm.Engine.Layers;
+using Swarm.Images;
+using Swarm.Images.Layers;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Volumes;

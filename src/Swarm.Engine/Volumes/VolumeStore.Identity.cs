@@ -1,5 +1,6 @@
 using System.Text;
-using Swarm.Engine.Archives;
+using Swarm.Images;
+using Swarm.Images.Archives;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Volumes;

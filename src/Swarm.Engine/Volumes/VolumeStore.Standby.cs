@@ -1,4 +1,5 @@
-using Swarm.Engine.Archives;
+using Swarm.Images;
+using Swarm.Images.Archives;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Volumes;

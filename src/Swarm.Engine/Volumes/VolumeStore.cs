@@ -3,11 +3,12 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Events;
-using Swarm.Engine.Layers;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Events;
+using Swarm.Images.Layers;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Volumes;

@@ -1,10 +1,10 @@
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 using Swarm.Linux;
-using static Swarm.Engine.Archives.DirectoryCalls;
-using static Swarm.Engine.Archives.FileCalls;
+using static Swarm.Images.Archives.DirectoryCalls;
+using static Swarm.Images.Archives.FileCalls;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>
 /// Extracts a tar stream below a root that may contain hostile links or be written to concurrently. Directories are

@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>Normalizes the names in an archive to paths relative to the extraction root.</summary>
 internal static class ArchivePath

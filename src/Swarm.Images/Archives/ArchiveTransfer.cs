@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>Copies a tree by writing and reading an archive concurrently. Both ends run in this process.</summary>
 internal static class ArchiveTransfer

@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>Makes blocking reads of a stream fail with <see cref="OperationCanceledException"/> after cancellation.</summary>
 internal sealed class CancellableReads(Stream input, CancellationToken cancellation) : ReadOnlyStream

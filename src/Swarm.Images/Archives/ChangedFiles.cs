@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>
 /// The files that changed while they were archived. They are known only at the end, and the server sends no trailers over HTTP/1.1,

@@ -1,7 +1,7 @@
 using Microsoft.Win32.SafeHandles;
-using static Swarm.Engine.Archives.FileCalls;
+using static Swarm.Images.Archives.FileCalls;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>Writes the content of the files of one archive, with their holes.</summary>
 internal sealed class ContentWriter(ExtractOptions options)

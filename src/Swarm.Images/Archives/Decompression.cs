@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using ZstdSharp;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 internal enum CompressionKind
 {

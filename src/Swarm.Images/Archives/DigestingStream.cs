@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>Hashes and counts the bytes read through it and enforces a size limit.</summary>
 internal sealed class DigestingStream(Stream input, long limit = long.MaxValue) : ReadOnlyStream

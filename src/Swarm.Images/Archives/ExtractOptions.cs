@@ -1,6 +1,6 @@
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images.UserNamespaces;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>Interpretation of `.wh.` names (OCI image-spec, layer.md, "Whiteouts").</summary>
 public enum WhiteoutForm

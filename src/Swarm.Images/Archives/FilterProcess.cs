@@ -1,7 +1,7 @@
 using Microsoft.Win32.SafeHandles;
 using Swarm.Linux;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>Decompresses a stream with an external program (`xz -dc`), for formats that .NET does not support.</summary>
 internal sealed class FilterProcess : ReadOnlyStream

@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>Sets the times of an archive's directories late, because each member that is extracted into one changes them.</summary>
 /// <param name="set">Sets the time of the directory at a path.</param>

@@ -1,8 +1,8 @@
 using Microsoft.Win32.SafeHandles;
 using Swarm.Linux;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using static Swarm.Images.Archives.DirectoryCalls;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>
 /// Describes how an upper directory of fuse-overlayfs differs from one of overlayfs. Its whiteouts are the same devices. But it marks

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using Microsoft.Win32.SafeHandles;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using static Swarm.Images.Archives.DirectoryCalls;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>
 /// Converts the whiteouts of a layer archive to overlayfs whiteouts (kernel documentation, filesystems/overlayfs.rst,

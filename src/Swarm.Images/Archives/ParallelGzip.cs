@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.IO.Compression;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>
 /// Compresses on several processors. Each part of the input becomes a member of one gzip file (RFC 1952, section 2.2).

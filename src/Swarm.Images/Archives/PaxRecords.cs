@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>
 /// Parses the records of a PAX extended header (POSIX.1-2017, pax, "pax Extended Header"): "LENGTH KEY=VALUE\n", with

@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>
 /// Reads ahead in the background while the consumer works: decompressing and hashing a layer takes as long as writing

@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>Base class of forward-only read streams. Subclasses implement reading into a span.</summary>
 internal abstract class ReadOnlyStream : Stream

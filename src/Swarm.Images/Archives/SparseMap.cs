@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>
 /// Says where the content of a member lies in a file with holes. This is format 0.1 of GNU tar's manual ("Storing Sparse Files").

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>Type flags of a tar header (POSIX.1-2017, pax, "ustar Interchange Format").</summary>
 public enum TarEntryType : byte

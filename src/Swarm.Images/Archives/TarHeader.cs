@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>The 512-byte header block: POSIX ustar with GNU tar extensions.</summary>
 internal readonly struct TarHeader

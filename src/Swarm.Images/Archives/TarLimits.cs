@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>Resource limits for untrusted archives.</summary>
 public sealed record TarLimits

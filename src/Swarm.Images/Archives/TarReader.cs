@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>
 /// Reads a tar stream sequentially: ustar, GNU long names and base-256 numbers, and PAX with binary extended attributes

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>
 /// Writes ustar headers, preceded by a PAX header if a value does not fit (long or non-ASCII names, large numbers,

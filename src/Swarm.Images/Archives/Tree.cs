@@ -2,9 +2,9 @@ using System.Globalization;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 using Swarm.Linux;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using static Swarm.Images.Archives.DirectoryCalls;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>
 /// Deletes and links untrusted trees through descriptors: never follows a symbolic link and handles any depth. A deletion

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using Swarm.Engine.UserNamespaces;
-using static Swarm.Engine.Archives.DirectoryCalls;
-using static Swarm.Engine.Archives.FileCalls;
+using Swarm.Images.UserNamespaces;
+using static Swarm.Images.Archives.DirectoryCalls;
+using static Swarm.Images.Archives.FileCalls;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>
 /// Writes a directory as a tar archive, sorted by name in byte order, so that the same tree always produces the same

@@ -1,7 +1,7 @@
 using Microsoft.Win32.SafeHandles;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using static Swarm.Images.Archives.DirectoryCalls;
 
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>Sums the sizes of all files in a tree. Hard-linked files are counted once.</summary>
 internal static class TreeSize

@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Archives;
+namespace Swarm.Images.Archives;
 
 /// <summary>Passes each write to a function, and keeps nothing.</summary>
 internal sealed class WriteOnlyStream(Action<ReadOnlySpan<byte>> write) : ReadOnlyStream

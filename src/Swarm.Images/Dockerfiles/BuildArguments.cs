@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>
 /// Build arguments as visible to one stage. Values of the client override those of the Dockerfile. A stage sees only

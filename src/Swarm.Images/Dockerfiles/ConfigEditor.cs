@@ -4,7 +4,7 @@ using System.Text.Json;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Linux;
 
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>
 /// Applies the instructions that only change an image's configuration: for build steps, and for the --change options of

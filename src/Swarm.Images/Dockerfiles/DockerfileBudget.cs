@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>
 /// Bounds the time and the memory of one evaluation of a Dockerfile, apart from the commands that it runs and the files that it

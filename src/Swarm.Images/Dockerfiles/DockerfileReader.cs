@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>
 /// Parses a Dockerfile into instructions: directives, comments, continuations, flags and here-documents (Dockerfile

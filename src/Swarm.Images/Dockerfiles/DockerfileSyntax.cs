@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>
 /// Checks the frontend that a build names with `# syntax=` or BUILDKIT_SYNTAX. No frontend is fetched: every release of

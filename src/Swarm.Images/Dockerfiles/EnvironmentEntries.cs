@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>Finds variables among the NAME=value entries of an image, and pays for the search.</summary>
 internal static class EnvironmentEntries

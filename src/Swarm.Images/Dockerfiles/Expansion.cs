@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>
 /// Expands variables as described in the Dockerfile reference under "Environment replacement": $x, ${x}, with the

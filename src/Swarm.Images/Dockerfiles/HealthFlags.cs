@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>The flags of HEALTHCHECK. Zero selects the default, so it is left out of the configuration.</summary>
 internal static class HealthFlags

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>Finds the words that open here-documents: [FD]&lt;&lt;[-]DELIMITER. White space may precede the delimiter.</summary>
 internal static partial class HereDocumentWords

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>
 /// Patterns of a .dockerignore or of COPY --exclude. The last matching pattern decides; a leading `!` re-includes a

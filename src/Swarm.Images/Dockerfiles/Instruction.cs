@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>A parsed Dockerfile instruction.</summary>
 /// <param name="Name">The keyword in upper case.</param>

@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>Parses the flags of an instruction: --name=value.</summary>
 internal static class InstructionFlags

@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>Paths that instructions name.</summary>
 internal static class InstructionPath

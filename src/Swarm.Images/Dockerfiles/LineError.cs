@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>Inner exception of a Dockerfile error, which carries the line number.</summary>
 /// <param name="line">Line number, starting at 1.</param>

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>Shell patterns for file names, .dockerignore and variable expansion.</summary>
 internal static class Patterns

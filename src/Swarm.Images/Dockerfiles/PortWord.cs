@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>A word of EXPOSE.</summary>
 internal static class PortWord

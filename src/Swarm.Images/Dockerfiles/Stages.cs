@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>A FROM instruction and the instructions that follow it.</summary>
 /// <param name="Index">Index, starting at 0.</param>

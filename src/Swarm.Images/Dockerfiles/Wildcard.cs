@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>
 /// A shell pattern with `*`, `?`, `[a-z]`, `[^a-z]` and escapes. It follows all ways to match at once, so a character of the text

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 
-namespace Swarm.Engine.Build.Dockerfiles;
+namespace Swarm.Images.Dockerfiles;
 
 /// <summary>Splits the arguments of instructions into words. Quotes and escapes are kept; <see cref="Expansion"/> removes them.</summary>
 internal static class Words

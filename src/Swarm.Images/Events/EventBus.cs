@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
+using Swarm.Engine.Events;
 using Swarm.Model;
 
-namespace Swarm.Engine.Events;
+namespace Swarm.Images.Events;
 
 /// <summary>
 /// Events of this node: a history of the last <see cref="HistorySize"/> events and a stream for each listener. Publishing

@@ -1,4 +1,6 @@
-namespace Swarm.Engine.Events;
+using Swarm.Engine.Events;
+
+namespace Swarm.Images.Events;
 
 /// <summary>The event that stands for events of the cluster which this manager has missed.</summary>
 internal static class EventGap

@@ -1,9 +1,9 @@
 using System.Text;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Layers;
+using Swarm.Images.Archives;
+using Swarm.Images.Layers;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>
 /// The files of an image archive. They are written to the blob store as they arrive because the archive's index comes

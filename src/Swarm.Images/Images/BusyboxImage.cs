@@ -4,10 +4,10 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>
 /// Creates an image from this host's static busybox, for environments without a registry (lab, tests). The same binary

@@ -1,7 +1,7 @@
-using Swarm.Engine.Layers;
+using Swarm.Images.Layers;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>
 /// Images from which a build takes steps: a source of `--cache-from`. The source is an image, or an index of images. Only

@@ -1,7 +1,7 @@
-using Swarm.Engine.Build.Dockerfiles;
 using Swarm.Engine.Containers.Wire;
+using Swarm.Images.Dockerfiles;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>Builds the image configuration for `docker commit`.</summary>
 public static class CommitConfig

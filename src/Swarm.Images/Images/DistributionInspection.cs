@@ -1,6 +1,6 @@
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>Registry information about an image reference: GET /distribution/{name}/json.</summary>
 /// <param name="Size">Size of the manifest in bytes.</param>

@@ -1,6 +1,6 @@
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>The images of the other nodes. Outside a cluster, there are none.</summary>
 public interface IImagePeers

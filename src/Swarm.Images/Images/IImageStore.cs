@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using Swarm.Engine.Containers.Wire;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>The images of this node, by id (sha256 of the configuration) and by reference.</summary>
 public interface IImageStore
@@ -70,7 +71,7 @@ public sealed record ImageConfig
     /// <summary>Ports such as "80/tcp".</summary>
     public ImmutableArray<string> ExposedPorts { get; init; } = [];
     public ImmutableArray<string> Volumes { get; init; } = [];
-    public Containers.Wire.HealthConfig? Healthcheck { get; init; }
+    public HealthConfig? Healthcheck { get; init; }
 
     /// <summary>The shell for commands in shell form; empty for /bin/sh -c.</summary>
     public ImmutableArray<string> Shell { get; init; } = [];

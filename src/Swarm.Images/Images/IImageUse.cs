@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>Tells which containers use an image and keep it from being deleted. Implemented by the container engine.</summary>
 public interface IImageUse

@@ -1,6 +1,6 @@
 using Swarm.Engine.Containers.Wire;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>Describes a new image: a parent, a layer with changes, and a configuration.</summary>
 public sealed record ImageCommit

@@ -1,10 +1,10 @@
 using System.Text.Json;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Layers;
+using Swarm.Images.Archives;
+using Swarm.Images.Layers;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>Creates an image from an <see cref="ImageCommit"/>. The index refers to it only after all content is durable.</summary>
 internal sealed class ImageCommitter(ImageStore store, ImageCommit commit, TimeProvider time)

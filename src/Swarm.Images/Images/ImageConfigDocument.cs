@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Swarm.Engine;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 // `set`, not `init`: see Swarm.Registry/Manifest.cs.
 

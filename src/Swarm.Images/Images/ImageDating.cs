@@ -1,8 +1,8 @@
-using Swarm.Engine.Archives;
-using Swarm.Engine.Layers;
+using Swarm.Images.Archives;
+using Swarm.Images.Layers;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>
 /// Creates a copy of a built image with a given time, so that the same sources give the same image (SOURCE_DATE_EPOCH). The

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>
 /// Assembles images, attestations and indexes in the blob store, and stores, pushes or archives them. The descriptors that it

@@ -1,6 +1,6 @@
-using Swarm.Engine.Layers;
+using Swarm.Images.Layers;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>An entry of the image history.</summary>
 /// <param name="Id">Id of the image for the newest entry and for entries built on this node; "&lt;missing&gt;" for others.</param>

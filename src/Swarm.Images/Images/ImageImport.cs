@@ -1,8 +1,8 @@
-using Swarm.Engine.Archives;
-using Swarm.Engine.Build.Dockerfiles;
 using Swarm.Engine.Containers.Wire;
+using Swarm.Images.Archives;
+using Swarm.Images.Dockerfiles;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>Parameters of `docker import`, which creates a single-layer image from a root file system archive.</summary>
 public sealed record ImageImport

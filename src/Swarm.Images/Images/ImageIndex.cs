@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using System.Text.Json;
-using Swarm.Engine.Layers;
+using Swarm.Images.Layers;
 using Swarm.Linux;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>Reads and writes images.json, the index of images and names. Updates replace the whole file atomically.</summary>
 internal sealed class ImageIndex(string path)

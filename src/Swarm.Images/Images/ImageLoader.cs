@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <param name="Reference">Name such as busybox:latest; <c>null</c> for an unnamed image.</param>
 /// <param name="Renamed">Id of the image that lost this name; <c>null</c> if the name was free.</param>

@@ -1,6 +1,6 @@
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>A platform in the notation of clients: linux/amd64, arm64, linux/arm/v7.</summary>
 public sealed record ImagePlatform(string Os, string Architecture, string Variant)

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using Swarm.Linux;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>
 /// Pulls one image. Layers are downloaded in parallel and extracted in order as they arrive. All content is leased

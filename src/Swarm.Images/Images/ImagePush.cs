@@ -1,6 +1,6 @@
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>A progress record of a push. <see cref="Tag"/> is set when a tag is complete.</summary>
 public sealed record PushProgress(string Status, string Id = "", long Current = 0, long Total = 0, PushedTag? Tag = null);

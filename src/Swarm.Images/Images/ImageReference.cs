@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>
 /// A normalized image reference: `busybox` is docker.io/library/busybox:latest. Grammar: names and tags of the OCI

@@ -1,6 +1,6 @@
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>One line of the output of `docker rmi`. Exactly one member is set.</summary>
 public sealed record ImageDeletion(string? Untagged = null, string? Deleted = null);

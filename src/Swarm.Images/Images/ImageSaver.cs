@@ -1,6 +1,6 @@
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>
 /// Implements `docker save`: writes an OCI layout that also includes Docker's manifest.json. An index is saved completely, and

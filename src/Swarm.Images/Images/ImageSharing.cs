@@ -1,6 +1,6 @@
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>An image that other nodes can load from this one.</summary>
 /// <param name="Reference">The requested name with a digest, such as app:latest@sha256:....</param>

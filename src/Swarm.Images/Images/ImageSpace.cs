@@ -1,7 +1,7 @@
-using Swarm.Engine.Layers;
+using Swarm.Images.Layers;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>Measures the room that images take on the disk. Each layer is there twice: unpacked, and as its blob.</summary>
 internal sealed class ImageSpace(ImageState state, LayerStore layers)

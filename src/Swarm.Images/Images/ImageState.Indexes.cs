@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>The indexes of a snapshot. An index exists as long as one of its names leads to its primary image.</summary>
 internal sealed partial record ImageState

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 public sealed partial class ImageStore
 {

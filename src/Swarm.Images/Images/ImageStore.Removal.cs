@@ -1,8 +1,8 @@
-using Swarm.Engine.Layers;
+using Swarm.Images.Layers;
 using Swarm.Linux;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>Removal and pruning of images.</summary>
 public sealed partial class ImageStore

@@ -1,6 +1,6 @@
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>What the build cache needs to know and to do with the images of steps.</summary>
 public sealed partial class ImageStore

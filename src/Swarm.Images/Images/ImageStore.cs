@@ -1,12 +1,12 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Events;
-using Swarm.Engine.Layers;
+using Swarm.Images.Archives;
+using Swarm.Images.Events;
+using Swarm.Images.Layers;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>
 /// The images of this node. The index (images.json) is replaced atomically. Blobs and layers are written before the

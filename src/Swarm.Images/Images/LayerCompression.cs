@@ -1,9 +1,9 @@
-using Swarm.Engine.Archives;
-using Swarm.Engine.Layers;
+using Swarm.Images.Archives;
+using Swarm.Images.Layers;
 using Swarm.Model;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>Compresses layers that leave this node. The same layer always gives the same bytes.</summary>
 internal static class LayerCompression

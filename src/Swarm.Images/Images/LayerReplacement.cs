@@ -1,7 +1,7 @@
-using Swarm.Engine.Layers;
+using Swarm.Images.Layers;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>
 /// Rewrites an image or an index for another form of the same layers, such as the compressed one. This changes the digests

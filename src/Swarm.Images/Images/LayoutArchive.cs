@@ -1,10 +1,10 @@
 using System.Text;
 using System.Text.Json;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Layers;
+using Swarm.Images.Archives;
+using Swarm.Images.Layers;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>Writes the tar archive of an OCI layout (OCI image-spec, image-layout.md). The caller leases the blobs.</summary>
 internal sealed class LayoutArchive(BlobStore blobs)

@@ -1,6 +1,6 @@
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>Chooses the entries of an OCI layout's index.json that are loaded.</summary>
 internal static class LayoutEntries

@@ -1,10 +1,10 @@
 using Microsoft.Extensions.Logging;
-using Swarm.Engine.Events;
-using Swarm.Engine.Layers;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images.Events;
+using Swarm.Images.Layers;
+using Swarm.Images.UserNamespaces;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>The image and root file system stores of a node, opened in the order that crash recovery requires.</summary>
 public sealed record LocalImages(BlobStore Blobs, LayerStore Layers, RootfsStore Rootfs, ImageStore Images)

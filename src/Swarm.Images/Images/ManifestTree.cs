@@ -1,7 +1,7 @@
-using Swarm.Engine.Layers;
+using Swarm.Images.Layers;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>Reads a stored manifest or index, and lists the blobs that it refers to.</summary>
 internal static class ManifestTree

@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>
 /// The level of an x86-64 processor (System V ABI, "Micro-Architecture Levels"). Images of higher levels end with an illegal

@@ -1,6 +1,6 @@
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>Translates errors of a registry into the status and text that Docker returns for a pull.</summary>
 internal static class PullErrors

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>Parses Docker's X-Registry-Auth header: base64url of a JSON object.</summary>
 public static class RegistryAuth

@@ -1,6 +1,6 @@
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>Normalizes registry names from client configurations: a host, or a URL such as https://index.docker.io/v1/.</summary>
 public static class RegistryHost

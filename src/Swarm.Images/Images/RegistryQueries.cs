@@ -1,6 +1,6 @@
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>A result of `docker search`.</summary>
 public sealed record FoundRepository(string Name, string Description, int Stars, bool IsOfficial);

@@ -1,6 +1,6 @@
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>Lists the tags of a repository for `docker pull --all-tags`.</summary>
 internal static class RemoteTags

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using Swarm.Engine.Layers;
+using Swarm.Images.Layers;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>An image with its manifest and configuration.</summary>
 internal sealed record StoredImage

@@ -1,7 +1,7 @@
-using Swarm.Engine.Layers;
+using Swarm.Images.Layers;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Images;
+namespace Swarm.Images.Images;
 
 /// <summary>
 /// An OCI index that this node has completely: images for several platforms, and their attestations. A name of the index is

@@ -5,7 +5,7 @@ using Microsoft.Win32.SafeHandles;
 using Swarm.Linux;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Layers;
+namespace Swarm.Images.Layers;
 
 /// <summary>
 /// A blob being written to a <see cref="BlobStore"/>. A thread of its own hashes the full buffers while the next one is filled.

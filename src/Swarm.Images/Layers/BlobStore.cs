@@ -1,8 +1,8 @@
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 using Swarm.Linux;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Layers;
+namespace Swarm.Images.Layers;
 
 /// <summary>
 /// Content-addressed files: blobs/sha256/HEX. A blob becomes visible only when it is complete, synced and verified.

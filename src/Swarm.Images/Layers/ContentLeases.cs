@@ -1,6 +1,6 @@
 using Swarm.Registry;
 
-namespace Swarm.Engine.Layers;
+namespace Swarm.Images.Layers;
 
 /// <summary>
 /// Reference counts of content that must not be deleted: layers used by containers, blobs and layers of pulls and loads

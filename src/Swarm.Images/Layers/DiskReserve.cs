@@ -1,6 +1,6 @@
 using Swarm.Linux;
 
-namespace Swarm.Engine.Layers;
+namespace Swarm.Images.Layers;
 
 /// <summary>
 /// Keeps an archive from filling the disk: a few megabytes of gzip can expand a thousandfold, and the final size is

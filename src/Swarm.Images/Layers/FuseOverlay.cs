@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using Microsoft.Win32.SafeHandles;
-using Swarm.Engine.Archives;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using Swarm.Images.Archives;
+using static Swarm.Images.Archives.DirectoryCalls;
 
-namespace Swarm.Engine.Layers;
+namespace Swarm.Images.Layers;
 
 /// <summary>
 /// Mounts overlays with fuse-overlayfs(1), which reads layers as overlayfs does, and writes <see cref="FuseMarks"/>.

@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Layers;
+namespace Swarm.Images.Layers;
 
 /// <summary>Writable root file systems on top of image layers.</summary>
 public interface IRootfsStore

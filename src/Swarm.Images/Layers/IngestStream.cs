@@ -1,4 +1,4 @@
-namespace Swarm.Engine.Layers;
+namespace Swarm.Images.Layers;
 
 /// <summary>Adapts a <see cref="BlobIngest"/> to a stream, for writing a tar archive.</summary>
 internal sealed class IngestStream(BlobIngest ingest, DiskReserve reserve, CancellationToken cancellation) : Stream

@@ -1,6 +1,6 @@
 using Swarm.Linux;
 
-namespace Swarm.Engine.Layers;
+namespace Swarm.Images.Layers;
 
 /// <summary>
 /// The layer below all image layers: mount points that the engine needs in each container, and /.dockerenv, which

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json.Serialization;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Layers;
+namespace Swarm.Images.Layers;
 
 /// <summary>An extracted layer.</summary>
 /// <param name="ChainId">Identifies the layer together with all layers below it.</param>

@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
 using System.Text.Json;
-using Swarm.Engine.Archives;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images.Archives;
+using Swarm.Images.Migrations;
+using Swarm.Images.UserNamespaces;
 using Swarm.Linux;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Layers;
+namespace Swarm.Images.Layers;
 
 /// <summary>
 /// Extracted layers: layers/CHAIN-HEX/diff. A layer is extracted to a temporary directory, synced and then renamed, so

@@ -1,10 +1,10 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 using Swarm.Linux;
 
-namespace Swarm.Engine.Layers;
+namespace Swarm.Images.Layers;
 
 /// <summary>
 /// Mounts overlayfs through the mount API and the "lowerdir+" option of Linux 6.8, which are not limited to one page of

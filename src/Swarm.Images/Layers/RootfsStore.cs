@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using System.Text.Json;
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
+using Swarm.Images.Migrations;
 using Swarm.Linux;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Layers;
+namespace Swarm.Images.Layers;
 
 /// <summary>
 /// Root file systems of containers: rootfs/ID/{upper,work,merged,lower.json}, mounted as overlays. Directories are

@@ -1,9 +1,8 @@
 using System.Globalization;
-using Swarm.Engine.Archives;
-using Swarm.Linux;
+using Swarm.Images.Archives;
 using Swarm.Registry;
 
-namespace Swarm.Engine.Layers;
+namespace Swarm.Images.Layers;
 
 /// <summary>
 /// Extracted layers that the nodes of chaos runs share, so that the next run need not extract them again: CHAIN-HEX/diff, and

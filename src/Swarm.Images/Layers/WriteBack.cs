@@ -1,6 +1,6 @@
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 
-namespace Swarm.Engine.Layers;
+namespace Swarm.Images.Layers;
 
 /// <summary>
 /// Syncs a file system in the background while a large layer or volume is written. The disk then works beside the processor,

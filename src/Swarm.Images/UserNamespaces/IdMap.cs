@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 
-namespace Swarm.Engine.UserNamespaces;
+namespace Swarm.Images.UserNamespaces;
 
 /// <summary>Maps the container ids starting at <paramref name="Inside"/> to the host ids starting at <paramref name="Outside"/>.</summary>
 /// <param name="Count">Number of ids, at least one.</param>

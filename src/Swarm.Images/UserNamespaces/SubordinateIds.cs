@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 
-namespace Swarm.Engine.UserNamespaces;
+namespace Swarm.Images.UserNamespaces;
 
 /// <summary>The subordinate ids of the `--userns-remap` user: subuid(5) and subgid(5).</summary>
 /// <param name="folder">Directory of the files: /etc, except in tests.</param>

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Swarm.Api.Client;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.Lab.Images;
 

@@ -1,4 +1,4 @@
-using Swarm.Engine.Layers;
+using Swarm.Images.Layers;
 using Swarm.Lab.Processes;
 using Swarm.Lab.State;
 using Swarm.Linux;

@@ -2,7 +2,7 @@ using System.Net;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 using Swarm.Lab.Network;
 using Swarm.Lab.State;
 using Task = System.Threading.Tasks.Task;

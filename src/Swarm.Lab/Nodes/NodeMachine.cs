@@ -1,10 +1,12 @@
 using Swarm.Api.Client;
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
+using Swarm.Images.Layers;
 using Swarm.Lab.Disks;
 using Swarm.Lab.Network;
 using Swarm.Lab.Processes;
 using Swarm.Lab.State;
 using Swarm.Linux;
+using Swarm.Networking.Sandboxes;
 
 namespace Swarm.Lab.Nodes;
 
@@ -114,7 +116,7 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
             .. new NodeEnvironment(lab.Name, AddressPlan.Network(lab), lab.Online ? host.ImageSocket(lab.Name) : null).Variables,
             $"{Model.Thresholds.Variable}={lab.TinyThresholds}",
             $"{TaskHold.Variable}={host.Holds}",
-            $"{Engine.Layers.SharedLayers.Variable}={(lab.SharesLayers ? host.Layers : "")}",
+            $"{SharedLayers.Variable}={(lab.SharesLayers ? host.Layers : "")}",
             .. NodeRoots.Variables(lab.Online),
             .. lab.ClockLibrary is { } library ? NodeClock.Environment(library, Paths.Clock) : [],
         ];

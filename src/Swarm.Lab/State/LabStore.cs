@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 using Swarm.Linux;
 
 namespace Swarm.Lab.State;

@@ -1,7 +1,8 @@
-using Swarm.Manager.Certificates;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Allocation.Networks;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Membership.Certificates;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Keys;
 using Swarm.Store;
 using Swarm.Store.Consensus.Raft;
 
@@ -103,7 +104,7 @@ public sealed class ClusterControl(IObjectStore store, Func<string, string> newT
     /// <summary>Sets <see cref="Cluster.Encryption"/>.</summary>
     internal Task SetEncryptionAsync(EncryptionPolicy policy, CancellationToken cancellation) =>
         store.CommitAsync(
-            view => (new StoreTransaction().Update(Networks.Encryption.Set(ClusterOf(view), policy, view)), true),
+            view => (new StoreTransaction().Update(Encryption.Set(ClusterOf(view), policy, view)), true),
             nameTaken: null,
             cancellation
         );

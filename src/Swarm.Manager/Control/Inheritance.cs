@@ -1,4 +1,4 @@
-using Swarm.Manager.Volumes;
+using Swarm.Manager.Features.Volumes;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Store;

@@ -1,7 +1,7 @@
 using Swarm.Manager.Allocation;
-using Swarm.Manager.Networks;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Allocation.Networks;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 using Swarm.Store;
 

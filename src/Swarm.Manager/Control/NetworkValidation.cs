@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Swarm.Manager.Allocation;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 
 namespace Swarm.Manager.Control;

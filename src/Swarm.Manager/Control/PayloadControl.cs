@@ -1,10 +1,10 @@
 using System.Text.RegularExpressions;
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Inventory;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 using Swarm.Model.Templates;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
 namespace Swarm.Manager.Control;

@@ -1,3 +1,4 @@
+using Swarm.Manager.Features.Sites;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Store;
@@ -31,7 +32,7 @@ internal static class RemovedServices
     internal static StoreTransaction Record(StoreView view, Service service)
     {
         var cluster = After(view, service);
-        cluster = Sites.GuardedEntrances.After(view, cluster ?? view.Cluster, service with { PendingDelete = true }) ?? cluster;
+        cluster = GuardedEntrances.After(view, cluster ?? view.Cluster, service with { PendingDelete = true }) ?? cluster;
         return cluster is null ? new() : new StoreTransaction().Update(cluster);
     }
 

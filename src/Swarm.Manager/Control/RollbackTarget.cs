@@ -1,7 +1,8 @@
-using Swarm.Manager.Requests;
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Scaling;
-using Swarm.Manager.Updates;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Scaling;
+using Swarm.Manager.Features.Updates;
+using Swarm.Manager.History;
+using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 using Swarm.Store;
 

@@ -1,10 +1,12 @@
-using Swarm.Manager.Images;
-using Swarm.Manager.Rebalancing;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Sites;
-using Swarm.Manager.Volumes;
-using Swarm.Manager.Volumes.Moves;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Rebalancing;
+using Swarm.Manager.Features.Sites;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Features.Volumes.Moves;
+using Swarm.Manager.History;
+using Swarm.Manager.Migrations;
+using Swarm.Manager.Operations.Images;
+using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -17,12 +19,7 @@ namespace Swarm.Manager.Control;
 /// <param name="localNetwork">
 /// Returns the full name of the node-local network that a user refers to, or <c>null</c> if there is none.
 /// </param>
-public sealed class ServiceControl(
-    IObjectStore store,
-    IdSource ids,
-    TimeProvider time,
-    Func<string, string?>? localNetwork = null
-)
+public sealed class ServiceControl(IObjectStore store, IdSource ids, TimeProvider time, Func<string, string?>? localNetwork = null)
 {
     /// <summary>Maximum number of tasks moved by one rebalance, which is a single transaction.</summary>
     public const int MaxMoves = StoreTransaction.MaxChanges;
@@ -36,8 +33,7 @@ public sealed class ServiceControl(
     private bool IsInDeployment { get; init; }
 
     /// <summary>Makes the same checks as this control.</summary>
-    internal DeploymentControl Deployments =>
-        new(store, ids, time, Author, copy => new(copy, ids, time, localNetwork) { Paths = Paths });
+    internal DeploymentControl Deployments => new(store, ids, time, Author, copy => new(copy, ids, time, localNetwork) { Paths = Paths });
 
     /// <summary>Returns a control whose new revisions name this caller.</summary>
     internal ServiceControl For(string author) =>

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Swarm.Manager.Allocation;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Store;
 

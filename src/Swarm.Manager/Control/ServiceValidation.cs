@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.RegularExpressions;
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Features;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.History;
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 

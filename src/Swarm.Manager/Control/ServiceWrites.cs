@@ -1,8 +1,10 @@
-using Swarm.Manager.Requests;
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Scaling;
-using Swarm.Manager.Sites;
-using Swarm.Manager.Timing;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Cron;
+using Swarm.Manager.Features.Scaling;
+using Swarm.Manager.Features.Sites;
+using Swarm.Manager.History;
+using Swarm.Manager.Orchestration.Rollout;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -62,7 +64,7 @@ internal static class ServiceWrites
         };
 
         // A request that finds an update unfinished tries that again, so a rollback afterwards undoes the update.
-        var isRepeated = !SpecChanges.Differ(service.Spec, spec) && !new Slots.UpdateTerms(service).IsUnfinished;
+        var isRepeated = !SpecChanges.Differ(service.Spec, spec) && !new UpdateTerms(service).IsUnfinished;
         updated = updated with { Job = NextIteration(service, spec, view.Now), RepeatedAt = isRepeated ? updated.SpecVersion : 0 };
         return ImageHistory.Updated(updated, service.Spec.Task.Container.Image, view.Now);
     }

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 
 namespace Swarm.Manager.Control;

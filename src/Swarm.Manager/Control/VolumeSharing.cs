@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using Swarm.Manager.Images;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Scaling;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Scaling;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Operations.Images;
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Store;

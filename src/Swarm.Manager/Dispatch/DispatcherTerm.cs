@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
+using Swarm.Manager.Features.Sites;
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Membership;
-using Swarm.Manager.Sites;
-using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Dispatch;
@@ -321,7 +321,7 @@ internal sealed class DispatcherTerm
     }
 
     /// <summary>The node repeats its report only in a new session, which the fault makes it begin.</summary>
-    private async Task RecordWritesAsync(string nodeId, ImmutableArray<Rpc.Volumes.VolumeWrite> reports, CancellationToken cancellation)
+    private async Task RecordWritesAsync(string nodeId, ImmutableArray<VolumeWrite> reports, CancellationToken cancellation)
     {
         var failures = 0;
         while (UnwrittenVolumes.Reported(new VolumeMap(_store.View), nodeId, reports).FirstOrDefault() is { } volume)

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Swarm.Manager.Allocation;
+using Swarm.Manager.Features.Sites;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Sites;
 using Swarm.Model;
 using Swarm.Store;
 

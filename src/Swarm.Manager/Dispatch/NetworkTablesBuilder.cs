@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Swarm.Manager.Allocation;
-using Swarm.Manager.Sites;
+using Swarm.Manager.Features.Sites;
 using Swarm.Model;
 using Swarm.Store;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Swarm.Manager.Sites;
+using Swarm.Manager.Features.Sites;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
 namespace Swarm.Manager.Dispatch;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Swarm.Manager.Certificates;
+using Swarm.Manager.Membership.Certificates;
 using Swarm.Model;
 using Swarm.Rpc.Dispatch;
 using Swarm.Rpc.Volumes;

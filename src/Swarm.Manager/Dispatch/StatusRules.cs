@@ -1,5 +1,6 @@
 using Swarm.Manager.Loops;
 using Swarm.Model;
+using Swarm.Model.Migrations;
 using TaskStatus = Swarm.Model.TaskStatus;
 
 namespace Swarm.Manager.Dispatch;

@@ -1,14 +1,14 @@
 using Microsoft.Extensions.Logging;
-using Swarm.Manager.Cron;
-using Swarm.Manager.Rebalancing;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Scaling;
-using Swarm.Manager.Sites;
-using Swarm.Manager.Slots;
-using Swarm.Manager.Timing;
-using Swarm.Manager.Updates;
-using Swarm.Manager.Volumes;
-using Swarm.Manager.Volumes.Moves;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Cron;
+using Swarm.Manager.Features.Rebalancing;
+using Swarm.Manager.Features.Scaling;
+using Swarm.Manager.Features.Sites;
+using Swarm.Manager.Features.Updates;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Features.Volumes.Moves;
+using Swarm.Manager.Labels;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
 namespace Swarm.Manager.Features;

@@ -1,9 +1,9 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Swarm.Manager.Alerts;
+using Swarm.Manager.Features.Updates;
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Updates;
-using Swarm.Manager.Volumes;
+using Swarm.Manager.Operations.Alerts;
 using Swarm.Model;
 using Swarm.Rpc.Work;
 using Swarm.Store;

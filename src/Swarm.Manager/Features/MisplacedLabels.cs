@@ -1,5 +1,5 @@
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Volumes.Moves;
+using Swarm.Manager.Features.Volumes.Moves;
+using Swarm.Manager.History;
 using Swarm.Model;
 
 namespace Swarm.Manager.Features;

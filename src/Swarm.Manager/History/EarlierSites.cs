@@ -1,6 +1,6 @@
 using Swarm.Model;
 
-namespace Swarm.Manager.Rollout;
+namespace Swarm.Manager.History;
 
 /// <summary>
 /// Keeps the port of an earlier release. Such labels come and go with the site, as settings do, but the port with which a service

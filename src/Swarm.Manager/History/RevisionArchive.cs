@@ -1,6 +1,6 @@
 using Swarm.Model;
 
-namespace Swarm.Manager.Rollout;
+namespace Swarm.Manager.History;
 
 /// <summary>Keeps the specs of a service's revisions, for `service history` and `service rollback --to`.</summary>
 internal static class RevisionArchive

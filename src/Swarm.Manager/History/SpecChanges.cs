@@ -1,7 +1,7 @@
 using Swarm.Manager.Allocation;
 using Swarm.Model;
 
-namespace Swarm.Manager.Rollout;
+namespace Swarm.Manager.History;
 
 /// <summary>Names the fields in which two specs differ. Each entry copies one field into an empty record to compare it.</summary>
 internal static class SpecChanges

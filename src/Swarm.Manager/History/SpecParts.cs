@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using Swarm.Manager.Allocation;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
-namespace Swarm.Manager.Rollout;
+namespace Swarm.Manager.History;
 
 internal enum PartOf
 {
@@ -85,7 +85,7 @@ internal static class SpecParts
     internal static ServiceSpec Carry(ServiceSpec before, ServiceSpec after, ServiceSpec onto) =>
         Changed(before, after).Where(part => part.Of == PartOf.Settings).Aggregate(onto, (spec, part) => part.Copy(spec, after));
 
-    internal static TaskSpec TemplateOf(ServiceSpec spec) => ComparableSpec.Of(Slots.TaskFactory.SpecOf(spec));
+    internal static TaskSpec TemplateOf(ServiceSpec spec) => ComparableSpec.Of(Orchestration.Slots.TaskFactory.SpecOf(spec));
 
     /// <summary>Returns the labels of a task with those of another release.</summary>
     internal static ImmutableSortedDictionary<string, string> WithReleaseOf(ServiceSpec spec, SwarmTask task) =>

@@ -1,6 +1,6 @@
 using Swarm.Model;
 
-namespace Swarm.Manager.Rollout;
+namespace Swarm.Manager.History;
 
 /// <summary>Requests cannot exceed this limit, but the specs of older managers can, and so can a way back with later settings.</summary>
 internal static class SpecSize

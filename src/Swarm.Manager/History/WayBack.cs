@@ -1,7 +1,8 @@
-using Swarm.Manager.Scaling;
+using Swarm.Manager.Features.Scaling;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
-namespace Swarm.Manager.Rollout;
+namespace Swarm.Manager.History;
 
 /// <summary>
 /// Where a rollback without a number leads. Later changes of settings are carried into its spec, so it differs from the current one only
@@ -22,7 +23,7 @@ internal sealed record WayBack(int Revision, ServiceSpec Spec)
 
     /// <summary>Returns whether Docker's previous spec is the current one, because the last request has changed nothing.</summary>
     internal static bool IsRepeated(Service service) =>
-        service.RepeatedAt > 0 && service.RepeatedAt == service.SpecVersion && !new Slots.UpdateTerms(service).IsUnfinished;
+        service.RepeatedAt > 0 && service.RepeatedAt == service.SpecVersion && !new UpdateTerms(service).IsUnfinished;
 
     /// <summary>Returns 0 if there is no way back.</summary>
     internal static int RevisionOf(Service service) => Of(service)?.Revision ?? 0;
@@ -52,7 +53,7 @@ internal sealed record WayBack(int Revision, ServiceSpec Spec)
             return HasDoneBetter(service) ? Following(Of(service)) : left;
         }
 
-        return HasDoneBetter(service) || new Slots.UpdateTerms(service).IsUnfinished ? Following(stored) : left;
+        return HasDoneBetter(service) || new UpdateTerms(service).IsUnfinished ? Following(stored) : left;
 
         WayBack? Following(WayBack? back)
         {

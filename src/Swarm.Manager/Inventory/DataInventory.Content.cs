@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Store;
 

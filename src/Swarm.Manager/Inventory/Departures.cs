@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Features.Volumes.Moves;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Membership;
-using Swarm.Manager.Volumes;
-using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Rpc.Volumes;

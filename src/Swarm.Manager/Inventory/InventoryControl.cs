@@ -1,4 +1,5 @@
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Volumes.Moves;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -55,7 +56,7 @@ internal sealed class InventoryControl(IObjectStore store)
         UpdateAsync(
             view =>
             {
-                var (all, nodeId) = (view.Cluster!.AwaitedData, Volumes.Moves.VolumeControl.NodeOf(view, node).Id);
+                var (all, nodeId) = (view.Cluster!.AwaitedData, VolumeControl.NodeOf(view, node).Id);
                 var meant = all.Where(data => data.Reference == reference).ToList();
                 return meant.Count == 0
                     ? null

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Volumes;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.History;
 using Swarm.Model;
 using Swarm.Model.Templates;
 

@@ -1,5 +1,5 @@
-using Swarm.Manager.Volumes;
-using Swarm.Manager.Volumes.Moves;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Features.Volumes.Moves;
 using Swarm.Store;
 
 namespace Swarm.Manager.Inventory;

@@ -1,7 +1,7 @@
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Features.Volumes.Moves;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Volumes;
-using Swarm.Manager.Volumes.Moves;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Volumes;

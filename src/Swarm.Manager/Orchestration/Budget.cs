@@ -1,7 +1,7 @@
-using Swarm.Manager.Dependencies;
+using Swarm.Manager.Features.Dependencies;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Rollout;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
 namespace Swarm.Manager.Orchestration;

@@ -1,4 +1,4 @@
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Slots;
 
 namespace Swarm.Manager.Orchestration;
 

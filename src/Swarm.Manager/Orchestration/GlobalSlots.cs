@@ -1,6 +1,6 @@
 using Swarm.Manager.Loops;
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Rollout;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
 namespace Swarm.Manager.Orchestration;

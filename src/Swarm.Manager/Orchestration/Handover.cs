@@ -1,9 +1,9 @@
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Features.Volumes.Moves;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Restart;
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Slots;
-using Swarm.Manager.Volumes;
-using Swarm.Manager.Volumes.Moves;
+using Swarm.Manager.Orchestration.Restart;
+using Swarm.Manager.Orchestration.Rollout;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Model.Templates;
 

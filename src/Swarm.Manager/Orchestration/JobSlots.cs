@@ -1,6 +1,6 @@
 using Swarm.Manager.Loops;
-using Swarm.Manager.Restart;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Restart;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
 namespace Swarm.Manager.Orchestration;

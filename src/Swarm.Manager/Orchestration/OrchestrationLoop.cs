@@ -1,10 +1,11 @@
-using Swarm.Manager.Dependencies;
+using Swarm.Manager.Features.Dependencies;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Migrations;
+using Swarm.Manager.Orchestration.Rollout;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Store;
-using TaskFactory = Swarm.Manager.Slots.TaskFactory;
+using TaskFactory = Swarm.Manager.Orchestration.Slots.TaskFactory;
 
 namespace Swarm.Manager.Orchestration;
 

@@ -1,5 +1,5 @@
-using Swarm.Manager.Slots;
-using Swarm.Manager.Volumes;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Orchestration.Slots;
 
 namespace Swarm.Manager.Orchestration;
 

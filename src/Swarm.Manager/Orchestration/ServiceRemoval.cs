@@ -1,5 +1,5 @@
 using Swarm.Manager.Loops;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Store;
 

@@ -1,7 +1,7 @@
 using Swarm.Manager.Allocation;
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Slots;
-using Swarm.Manager.Volumes.Moves;
+using Swarm.Manager.Features.Volumes.Moves;
+using Swarm.Manager.History;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
 namespace Swarm.Manager.Orchestration;

@@ -1,7 +1,7 @@
+using Swarm.Manager.Features.Volumes.Moves;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Restart;
-using Swarm.Manager.Slots;
-using Swarm.Manager.Volumes.Moves;
+using Swarm.Manager.Orchestration.Restart;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
 namespace Swarm.Manager.Orchestration;

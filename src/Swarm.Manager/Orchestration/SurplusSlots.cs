@@ -1,9 +1,9 @@
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Orchestration.Rollout;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Manager.Scheduling;
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Manager.Slots;
-using Swarm.Manager.Volumes;
 using Swarm.Model;
 
 namespace Swarm.Manager.Orchestration;

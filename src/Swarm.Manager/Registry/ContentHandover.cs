@@ -1,5 +1,5 @@
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Inventory;
-using Swarm.Manager.Requests;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Images;

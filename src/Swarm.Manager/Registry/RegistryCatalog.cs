@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Inventory;
-using Swarm.Manager.Requests;
 using Swarm.Model;
 using Swarm.Store;
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.RegularExpressions;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Keys;
 using Swarm.Store;
 
 namespace Swarm.Manager.Registry;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Store;

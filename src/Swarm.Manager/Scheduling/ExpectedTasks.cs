@@ -1,8 +1,8 @@
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Restart;
+using Swarm.Manager.Orchestration.Restart;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Manager.Slots;
-using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Store;
 

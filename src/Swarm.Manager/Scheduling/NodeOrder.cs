@@ -1,5 +1,4 @@
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Model;
 
 namespace Swarm.Manager.Scheduling;
 

@@ -1,6 +1,6 @@
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Store;
 

@@ -1,7 +1,6 @@
-using Swarm.Manager.Dependencies;
+using Swarm.Manager.Features.Dependencies;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Manager.Slots;
 using Swarm.Model;
 using Swarm.Store;
 

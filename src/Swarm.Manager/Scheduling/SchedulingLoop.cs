@@ -1,4 +1,4 @@
-using Swarm.Manager.Dependencies;
+using Swarm.Manager.Features.Dependencies;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;

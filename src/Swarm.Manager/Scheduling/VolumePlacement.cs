@@ -1,5 +1,5 @@
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Store;
 

@@ -9,7 +9,6 @@ using Swarm.Networking.Nftables;
 using Swarm.Networking.Overlay;
 using Swarm.Networking.Overlay.Sealing;
 using Swarm.Networking.Ports;
-using Swarm.Networking.Sandboxes;
 
 namespace Swarm.Networking.Bridge;
 

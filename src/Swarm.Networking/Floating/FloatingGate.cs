@@ -1,5 +1,4 @@
 using System.Net;
-using Swarm.Model;
 using Swarm.Networking.Ipam;
 using Swarm.Networking.Nftables;
 using static Swarm.Networking.Netlink.RouteConstants;

@@ -1,4 +1,3 @@
-using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Networking.Netlink;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using Swarm.Model;
 using Swarm.Networking.Ipam;
-using Swarm.Networking.Netlink;
 using Swarm.Networking.Nftables;
 using static Swarm.Networking.Netlink.RouteConstants;
 

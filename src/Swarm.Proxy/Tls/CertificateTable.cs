@@ -4,7 +4,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 
 namespace Swarm.Proxy.Tls;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
-using Swarm.Manager.Exec;
+using Swarm.Manager.Operations.Exec;
 using Swarm.Model;
 using Swarm.Registry;
 using Swarm.RegistryServer.Http;

@@ -1,4 +1,4 @@
-using Swarm.Engine.Layers;
+using Swarm.Images.Layers;
 using Swarm.Model;
 using Swarm.Registry;
 using Swarm.Store;

@@ -1,8 +1,8 @@
 using Swarm.Linux;
-using Swarm.Manager.Exec;
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Inventory;
+using Swarm.Manager.Operations.Exec;
 using Swarm.Manager.Registry;
-using Swarm.Manager.Requests;
 using Swarm.Model;
 using Swarm.Registry;
 using Swarm.RegistryServer.Http;

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Swarm.Engine.Layers;
+using Swarm.Images.Layers;
 using Swarm.Linux;
 using Swarm.Manager.Registry;
 using Swarm.Registry;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Swarm.Engine.Layers;
+using Swarm.Images.Layers;
 using Swarm.Registry;
 using Swarm.RegistryServer.Http;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 
 namespace Swarm.Rpc.Certificates;
 

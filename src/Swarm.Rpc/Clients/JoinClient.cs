@@ -6,6 +6,10 @@ using Swarm.Rpc.Certificates;
 using Swarm.Rpc.Dispatch;
 using Swarm.Rpc.Wire;
 using Swarm.Security;
+using Swarm.Security.Certificates;
+using Swarm.Security.Keys;
+using Swarm.Security.Tls;
+using Swarm.Security.Tokens;
 
 namespace Swarm.Rpc.Clients;
 

@@ -2,7 +2,8 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using Grpc.Core;
 using Swarm.Rpc.Wire;
-using Swarm.Security;
+using Swarm.Security.Certificates;
+using Swarm.Security.Tls;
 
 namespace Swarm.Rpc.Clients;
 

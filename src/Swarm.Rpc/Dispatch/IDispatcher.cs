@@ -3,6 +3,7 @@ using MessagePack;
 using Swarm.Model;
 using Swarm.Rpc.Volumes;
 using Swarm.Security;
+using Swarm.Security.Certificates;
 using TaskStatus = Swarm.Model.TaskStatus;
 
 namespace Swarm.Rpc.Dispatch;

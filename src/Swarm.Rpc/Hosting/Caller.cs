@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Swarm.Security;
+using Swarm.Security.Certificates;
 
 namespace Swarm.Rpc.Hosting;
 

@@ -13,8 +13,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Swarm.Rpc.Links;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Security.Strangers;
+using Swarm.Security.Tls;
 
 namespace Swarm.Rpc.Hosting;
 

@@ -2,6 +2,7 @@ using System.Net;
 using Swarm.Rpc.Membership;
 using Swarm.Security;
 using Swarm.Security.Audit;
+using Swarm.Security.Certificates;
 
 namespace Swarm.Rpc.Hosting;
 

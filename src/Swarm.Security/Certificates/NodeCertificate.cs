@@ -2,7 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Swarm.Security;
+namespace Swarm.Security.Certificates;
 
 /// <summary>
 /// A certificate of this node with its key, the intermediates that link it to an older root, and the trusted roots.

@@ -1,7 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
+using Swarm.Security.Keys;
 
-namespace Swarm.Security;
+namespace Swarm.Security.Certificates;
 
 /// <summary>
 /// The key, certificate and trusted roots of this node: stored on disk, and used in their current version by every new

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Swarm.Security;
+namespace Swarm.Security.Certificates;
 
 /// <summary>A new private key of this node (ECDSA P-256) for which a certificate is to be requested.</summary>
 public sealed class NodeKey : IDisposable

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
+using Swarm.Security.Keys;
 
-namespace Swarm.Security;
+namespace Swarm.Security.Certificates;
 
 /// <summary>
 /// The file with the node's TLS key as PKCS#8, encrypted by the node's lock if there is one. During a replacement it

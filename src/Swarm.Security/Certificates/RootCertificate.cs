@@ -1,8 +1,9 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Swarm.Security.Tokens;
 
-namespace Swarm.Security;
+namespace Swarm.Security.Certificates;
 
 /// <summary>
 /// The cluster's certificate authority: either generated (ECDSA P-256, self-signed, valid for 20 years, named swarm-ca)

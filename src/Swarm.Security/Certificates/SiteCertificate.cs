@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Swarm.Model;
 
-namespace Swarm.Security;
+namespace Swarm.Security.Certificates;
 
 /// <summary>A certificate of the HTTP proxy: a secret with <see cref="Label"/> that contains a chain and its key as PEM.</summary>
 /// <param name="Hosts">The DNS names of the first certificate, in lower case.</param>

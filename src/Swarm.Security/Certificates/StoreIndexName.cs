@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Swarm.Security;
+namespace Swarm.Security.Certificates;
 
 /// <summary>
 /// Encodes the store index at which the decision to issue a certificate was made as one of its DNS names. It orders a

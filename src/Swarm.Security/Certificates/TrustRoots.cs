@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Swarm.Security;
+namespace Swarm.Security.Certificates;
 
 /// <summary>The root certificates that a node trusts: one, or two during a root rotation.</summary>
 public sealed class TrustRoots

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 
-namespace Swarm.Security;
+namespace Swarm.Security.Keys;
 
 /// <summary>
 /// The keys (32 random bytes each) that encrypt this node's Raft log and snapshots, themselves encrypted by the node's

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Swarm.Security;
+namespace Swarm.Security.Keys;
 
 /// <summary>
 /// The node's sealing keys, which encrypt its other secrets on disk (TLS key, data keys). They are stored in one small

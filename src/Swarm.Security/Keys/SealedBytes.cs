@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Swarm.Security;
+namespace Swarm.Security.Keys;
 
 /// <summary>
 /// Encrypts small secrets with AES-256-GCM: format version, nonce, ciphertext, tag. The cipher key is derived from the

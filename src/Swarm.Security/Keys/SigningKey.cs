@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Swarm.Model;
 
-namespace Swarm.Security;
+namespace Swarm.Security.Keys;
 
 /// <summary>
 /// Derives the keys that sign the tokens of the registry and the web page. Older backups contain the stored keys, and clusters that were

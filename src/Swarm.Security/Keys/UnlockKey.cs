@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 
-namespace Swarm.Security;
+namespace Swarm.Security.Keys;
 
 /// <summary>
 /// The key that unlocks a manager, in Docker's format: SWMKEY-1-(256 random bits, base64 without padding). It is stored

@@ -1,6 +1,6 @@
 using System.Security.Authentication;
 
-namespace Swarm.Security;
+namespace Swarm.Security.Tls;
 
 /// <summary>The expected node has presented a certificate of this cluster, which is not valid by this node's clock.</summary>
 internal sealed class CertificateTimeException(string message) : AuthenticationException(message);

@@ -3,8 +3,9 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Swarm.Model;
+using Swarm.Security.Certificates;
 
-namespace Swarm.Security;
+namespace Swarm.Security.Tls;
 
 /// <summary>
 /// TLS between nodes: version 1.2 or later, HTTP/2, mutual authentication with certificates of the cluster's root. The

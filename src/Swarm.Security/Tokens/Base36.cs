@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace Swarm.Security;
+namespace Swarm.Security.Tokens;
 
 /// <summary>Encodes numbers with the digits of Docker's tokens and IDs (0-9, a-z) at a fixed width.</summary>
 internal static class Base36

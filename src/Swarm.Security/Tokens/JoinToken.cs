@@ -1,8 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
+using Swarm.Security.Certificates;
 
-namespace Swarm.Security;
+namespace Swarm.Security.Tokens;
 
 /// <summary>
 /// The token that lets a machine join, in Docker's format: SWMTKN-1-(SHA-256 of the root certificate, 50 base-36

@@ -1,7 +1,8 @@
 using Swarm.Manager.Control;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Scaling;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Scaling;
+using Swarm.Manager.History;
+using Swarm.Manager.Operations.Images;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -39,7 +40,7 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
     }
 
     /// <inheritdoc cref="StackPages.ActionOf"/>
-    internal PageAction? OfStack(StoreView view, string stack, string verb, Manager.Images.ClusterPaths paths) =>
+    internal PageAction? OfStack(StoreView view, string stack, string verb, ClusterPaths paths) =>
         StackPages.ActionOf(view, stack, verb, services, paths);
 
     internal static Html Link(string label, string id) => $"""<a class="button" href="actions/{VerbOf(label)}/{id}">{label}</a>""";

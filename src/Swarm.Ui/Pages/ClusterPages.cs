@@ -1,6 +1,6 @@
 using Swarm.Api.Volumes;
 using Swarm.Api.Wire;
-using Swarm.Manager.Sites;
+using Swarm.Manager.Features.Sites;
 using static Swarm.Ui.Pages.Parts;
 
 namespace Swarm.Ui.Pages;

@@ -1,3 +1,4 @@
+using Swarm.Api.Services;
 using Swarm.Api.Wire;
 using Swarm.Manager.Control;
 using Swarm.Model;
@@ -116,7 +117,7 @@ internal static class ServicePages
 
     private static Html HistoryOf(StoreView view, Service service, bool isReadOnly) =>
         Table<Api.Wire.ServiceRevision>(
-            [.. Api.Services.RevisionEndpoints.HistoryOf(view, service).Reverse()],
+            [.. RevisionEndpoints.HistoryOf(view, service).Reverse()],
             Html.Empty,
             ("Revision", revision => Text(revision.Current ? $"{revision.Revision} (current)" : $"{revision.Revision}")),
             ("Created", revision => Time(revision.CreatedAt)),

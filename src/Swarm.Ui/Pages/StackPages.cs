@@ -1,9 +1,9 @@
 using Swarm.Api.Stacks;
 using Swarm.Api.Wire;
 using Swarm.Manager.Control;
-using Swarm.Manager.Images;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.History;
+using Swarm.Manager.Operations.Images;
 using Swarm.Store;
 using static Swarm.Ui.Pages.Parts;
 

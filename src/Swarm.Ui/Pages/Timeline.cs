@@ -1,4 +1,4 @@
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Store;
 using static Swarm.Ui.Pages.Parts;

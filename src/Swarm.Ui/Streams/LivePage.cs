@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Microsoft.AspNetCore.Http;
 using Swarm.Api.Overview;
-using Swarm.Manager.Load;
-using Swarm.Manager.Logs;
+using Swarm.Manager.Operations.Load;
+using Swarm.Manager.Operations.Logs;
 using Swarm.Store;
 using Swarm.Ui.Pages;
 

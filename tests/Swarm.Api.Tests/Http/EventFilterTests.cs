@@ -1,5 +1,5 @@
 using Swarm.Api.Events;
-using Swarm.Engine.Events;
+using Swarm.Images.Events;
 
 namespace Swarm.Api.Tests.Http;
 

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Swarm.Api.Http;
 using Swarm.Api.Images;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.Api.Tests.Http;
 

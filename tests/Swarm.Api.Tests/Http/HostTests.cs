@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 using Swarm.Api.Hosting;
 using Swarm.Api.Http;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.Api.Tests.Http;
 

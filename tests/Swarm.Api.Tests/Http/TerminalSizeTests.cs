@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Swarm.Api.Containers;
-using Swarm.Engine;
+using Swarm.Images;
 
 namespace Swarm.Api.Tests.Http;
 

@@ -1,7 +1,8 @@
 using Swarm.Cli;
 using Swarm.Cli.Flags;
+using Swarm.Cli.OwnCommands;
 using Swarm.Cli.Sessions;
-using Swarm.Commands;
+using Swarm.Daemon.Options;
 
 namespace Swarm.Architecture.Tests.Promise;
 
@@ -12,7 +13,7 @@ internal static class CommandList
 
     public static HashSet<(string Command, string Flag)> All()
     {
-        var own = SwarmCommandLine.Build(new Commands.Cli(TextWriter.Null, TextWriter.Null, TimeProvider.System)).Root;
+        var own = SwarmCommandLine.Build(new CliContext(TextWriter.Null, TextWriter.Null, TimeProvider.System)).Root;
         var daemon = DaemonFlags.All.SelectMany(flag => Names(flag.Name, flag.Short, flag.Kind == FlagKind.Bool));
         return
         [

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Microsoft.Extensions.Logging.Abstractions;
 using Swarm.Manager;
+using Swarm.Manager.Allocation.Networks;
 using Swarm.Manager.Dispatch;
 using Swarm.Model;
 using Swarm.Store;
@@ -183,7 +184,7 @@ internal sealed class TableCluster : IAsyncDisposable
         var differences = new List<string>();
         foreach (var node in _nodes)
         {
-            differences.AddRange(Manager.Networks.NetworkCheck.Differences(wanted, node.Tables[Network]));
+            differences.AddRange(NetworkCheck.Differences(wanted, node.Tables[Network]));
             differences.AddRange(await node.GetDifferencesAsync(Network, CancellationToken.None));
         }
 

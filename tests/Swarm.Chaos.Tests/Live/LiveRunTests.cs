@@ -1,5 +1,6 @@
 using Swarm.Chaos.Checkers;
 using Swarm.Chaos.Live;
+using Swarm.Chaos.Reports;
 using Swarm.Chaos.Scenarios;
 
 namespace Swarm.Chaos.Tests.Live;
@@ -67,7 +68,7 @@ public sealed class LiveRunTests : IDisposable
             StringComparison.Ordinal
         );
 
-    private async Task<Swarm.Chaos.Reports.RunReport> RunAsync(string faults, CancellationToken cancellation = default) =>
+    private async Task<RunReport> RunAsync(string faults, CancellationToken cancellation = default) =>
         await new LiveRun(
             Read(faults),
             seed: 1,

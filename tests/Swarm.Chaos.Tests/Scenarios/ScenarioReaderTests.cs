@@ -1,5 +1,6 @@
 using Swarm.Chaos.Faults;
 using Swarm.Chaos.Scenarios;
+using Swarm.Chaos.Timeline;
 
 namespace Swarm.Chaos.Tests.Scenarios;
 
@@ -106,7 +107,7 @@ public sealed class ScenarioReaderTests
         var scenario = ScenarioReader.Load(Path.Combine(AppContext.BaseDirectory, "scenarios", file));
         for (var seed = 1; seed <= 30; seed++)
         {
-            Assert.NotEmpty(Swarm.Chaos.Timeline.FaultPlan.Draw(scenario, seed));
+            Assert.NotEmpty(FaultPlan.Draw(scenario, seed));
         }
     }
 

@@ -1,5 +1,6 @@
 using Swarm.Chaos.Faults;
 using Swarm.Chaos.Scenarios;
+using Swarm.Chaos.Timeline;
 
 namespace Swarm.Chaos.Tests.Scenarios;
 
@@ -45,7 +46,7 @@ public sealed class StackReaderTests : IDisposable
         Assert.IsType<TaskEndFault>(FaultCatalog.Of(scenario.Faults[0]));
         Assert.IsType<NodeFault>(FaultCatalog.Of(scenario.Faults[2]));
         Assert.Equal(TimeSpan.FromMilliseconds(200), scenario.Faults[1].By.High);
-        Assert.NotEmpty(Swarm.Chaos.Timeline.FaultPlan.Draw(scenario, 1));
+        Assert.NotEmpty(FaultPlan.Draw(scenario, 1));
     }
 
     [Theory]
@@ -83,7 +84,7 @@ public sealed class StackReaderTests : IDisposable
     public void Examples_are_valid_and_produce_faults(string name, string file = "chaos.yaml")
     {
         var scenario = ScenarioReader.Load(Path.Combine(AppContext.BaseDirectory, "examples", name, file));
-        Assert.All(Enumerable.Range(1, 20), seed => Assert.NotEmpty(Swarm.Chaos.Timeline.FaultPlan.Draw(scenario, seed)));
+        Assert.All(Enumerable.Range(1, 20), seed => Assert.NotEmpty(FaultPlan.Draw(scenario, seed)));
     }
 
     [Fact]

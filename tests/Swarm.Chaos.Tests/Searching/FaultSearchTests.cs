@@ -1,6 +1,4 @@
 using Swarm.Chaos.Checkers;
-using Swarm.Chaos.Faults;
-using Swarm.Chaos.Reports;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Searching;
 using Swarm.Chaos.Tests.Reports;

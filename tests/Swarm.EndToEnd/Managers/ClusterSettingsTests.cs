@@ -3,7 +3,7 @@ using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.EndToEnd.Inventory;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 using Task = System.Threading.Tasks.Task;
 
 namespace Swarm.EndToEnd.Managers;

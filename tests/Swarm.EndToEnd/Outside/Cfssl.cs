@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Swarm.EndToEnd.Inventory;
 
-namespace Swarm.EndToEnd;
+namespace Swarm.EndToEnd.Outside;
 
 /// <summary>Runs Cloudflare's certificate authority in a cluster's network, with a new root in ca.pem.</summary>
 internal sealed class Cfssl(Process process, string url) : IAsyncDisposable

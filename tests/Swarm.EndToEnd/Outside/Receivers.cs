@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Swarm.EndToEnd.Inventory;
 
-namespace Swarm.EndToEnd;
+namespace Swarm.EndToEnd.Outside;
 
 /// <summary>Runs receivers.py in a lab's network.</summary>
 internal sealed class Receivers(Process process) : IAsyncDisposable

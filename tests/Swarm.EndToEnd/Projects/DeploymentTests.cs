@@ -1,4 +1,4 @@
-namespace Swarm.EndToEnd;
+namespace Swarm.EndToEnd.Projects;
 
 /// <summary>Releases of an image under one tag, whose migration is a job. The simulator has the rules in detail.</summary>
 public sealed class DeploymentTests : ProjectLab

@@ -1,4 +1,4 @@
-namespace Swarm.EndToEnd;
+namespace Swarm.EndToEnd.Projects;
 
 /// <summary>Data comes into the cluster exactly, and leaves it on purpose.</summary>
 public sealed class ExistingDataTests : ProjectLab

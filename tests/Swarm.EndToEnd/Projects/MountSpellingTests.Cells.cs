@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Swarm.EndToEnd;
+namespace Swarm.EndToEnd.Projects;
 
 /// <summary>The spellings, and the ways to create a service with each.</summary>
 public sealed partial class MountSpellingTests

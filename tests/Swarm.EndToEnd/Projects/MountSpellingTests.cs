@@ -3,7 +3,7 @@ using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Engine.Configuration;
 
-namespace Swarm.EndToEnd;
+namespace Swarm.EndToEnd.Projects;
 
 /// <summary>
 /// Crosses each spelling of a writable mount with each way to create a service, and with each event that gives the service another task.

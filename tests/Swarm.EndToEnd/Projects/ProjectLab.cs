@@ -1,8 +1,9 @@
 using System.Text.RegularExpressions;
+using Swarm.Engine.Configuration;
 using Swarm.Lab;
 using LabApi = Swarm.Lab.Lab;
 
-namespace Swarm.EndToEnd;
+namespace Swarm.EndToEnd.Projects;
 
 /// <summary>A project for the stack "shop", and two nodes that see neither its files nor each other's.</summary>
 public abstract class ProjectLab : IAsyncLifetime
@@ -29,7 +30,7 @@ public abstract class ProjectLab : IAsyncLifetime
     internal virtual long? DiskBytes => null;
 
     /// <summary>The folders that all nodes share, as they would a file server's.</summary>
-    internal virtual Engine.Configuration.BindFolder[] Folders => [];
+    internal virtual BindFolder[] Folders => [];
 
     public async ValueTask InitializeAsync()
     {

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Swarm.EndToEnd;
+namespace Swarm.EndToEnd.Projects;
 
 /// <summary>The steps that happen to nodes. In them, no task starts on other data than its predecessor's without a condition.</summary>
 public sealed partial class ProjectLifeTests

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace Swarm.EndToEnd;
+namespace Swarm.EndToEnd.Projects;
 
 /// <summary>
 /// Takes a project through random steps, and follows the remedies of each refusal except --force. After each step no written file is gone,

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 
-namespace Swarm.EndToEnd;
+namespace Swarm.EndToEnd.Projects;
 
 /// <summary>Compose projects on nodes that see neither the client's files nor each other's.</summary>
 public sealed class ProjectTests : ProjectLab

@@ -1,4 +1,4 @@
-namespace Swarm.EndToEnd;
+namespace Swarm.EndToEnd.Projects;
 
 /// <summary>Later deployments of a project with data. Each refusal is followed by the remedy that it names.</summary>
 public sealed class SecondWeekTests : ProjectLab

@@ -1,4 +1,4 @@
-namespace Swarm.EndToEnd;
+namespace Swarm.EndToEnd.Projects;
 
 /// <summary>A project whose data meets the end of a node's disk.</summary>
 [Trait(Needs.Name, Needs.Native)]

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Swarm.EndToEnd;
+namespace Swarm.EndToEnd.Projects;
 
 /// <summary>What a task has written stays with it, however its mount is spelled. What none has written keeps none from starting.</summary>
 public sealed class WrittenDataTests : ProjectLab

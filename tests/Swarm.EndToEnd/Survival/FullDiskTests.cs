@@ -1,4 +1,4 @@
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.EndToEnd.Survival;
 

@@ -1,3 +1,5 @@
+using Swarm.EndToEnd.Outside;
+
 namespace Swarm.EndToEnd.Year;
 
 /// <summary>The procedures of keys.md.</summary>

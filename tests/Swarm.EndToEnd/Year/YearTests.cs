@@ -1,5 +1,6 @@
 using Swarm.Chaos;
 using Swarm.EndToEnd.Inventory;
+using Swarm.EndToEnd.Outside;
 
 namespace Swarm.EndToEnd.Year;
 

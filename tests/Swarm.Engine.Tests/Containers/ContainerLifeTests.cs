@@ -3,6 +3,7 @@ using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Logs;
 using Swarm.Engine.Records;
+using Swarm.Images;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Tests.Containers;

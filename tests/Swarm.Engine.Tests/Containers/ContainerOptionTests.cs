@@ -1,8 +1,9 @@
-using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Exec;
-using Swarm.Engine.Logs;
 using Swarm.Engine.Records;
+using Swarm.Engine.Runtime;
+using Swarm.Images;
+using Swarm.Images.Events;
 
 namespace Swarm.Engine.Tests.Containers;
 
@@ -243,15 +244,13 @@ public sealed class ContainerOptionTests
         string Quota()
         {
             var group = fixture.Engine.Cgroups.FolderOf("cpu", fixture.Engine.Specs.CgroupPath(container.Record));
-            return File.ReadAllText(
-                    Path.Combine(group, fixture.Engine.Cgroups.Mode == Engine.Runtime.CgroupMode.V2 ? "cpu.max" : "cpu.cfs_quota_us")
-                )
+            return File.ReadAllText(Path.Combine(group, fixture.Engine.Cgroups.Mode == CgroupMode.V2 ? "cpu.max" : "cpu.cfs_quota_us"))
                 .Split(' ')[0]
                 .Trim();
         }
     }
 
-    private static async Task UntilAsync(Events.EventSubscription events, string action, CancellationToken cancellation)
+    private static async Task UntilAsync(EventSubscription events, string action, CancellationToken cancellation)
     {
         await foreach (var message in events.Live.ReadAllAsync(cancellation))
         {

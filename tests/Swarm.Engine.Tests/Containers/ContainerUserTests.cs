@@ -1,4 +1,4 @@
-using Swarm.Engine.Runtime;
+using Swarm.Images;
 
 namespace Swarm.Engine.Tests.Containers;
 

@@ -1,6 +1,6 @@
-using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Volumes;
+using Swarm.Images;
 
 namespace Swarm.Engine.Tests.Containers;
 

@@ -6,6 +6,7 @@ using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Logs;
 using Swarm.Engine.Records;
 using Swarm.Engine.Runtime;
+using Swarm.Images;
 
 namespace Swarm.Engine.Tests.Containers;
 

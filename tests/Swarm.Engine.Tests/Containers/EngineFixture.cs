@@ -6,11 +6,13 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Events;
-using Swarm.Engine.Images;
-using Swarm.Engine.Layers;
 using Swarm.Engine.Logs;
 using Swarm.Engine.Tests.Shim;
+using Swarm.Images;
+using Swarm.Images.Events;
+using Swarm.Images.Images;
+using Swarm.Images.Layers;
+using Swarm.Model;
 
 namespace Swarm.Engine.Tests.Containers;
 
@@ -203,7 +205,7 @@ public sealed class EngineFixture : IAsyncDisposable
         Task<NetworkIdentity?> IContainerNetwork.FindAsync(string network, CancellationToken cancellation) =>
             Task.FromResult(Find(network));
 
-        Swarm.Model.NodeFirewall? IContainerNetwork.Firewall => null;
+        NodeFirewall? IContainerNetwork.Firewall => null;
     }
 
     private sealed class PlainRoots(string folder, Action mounted) : IRootfsStore

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Swarm.Engine.Configuration;
+using Swarm.Images;
 
 namespace Swarm.Engine.Tests.Containers;
 

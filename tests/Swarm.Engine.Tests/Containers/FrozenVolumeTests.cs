@@ -1,7 +1,9 @@
-using Swarm.Engine.Archives;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Exec;
+using Swarm.Engine.Volumes;
+using Swarm.Images;
+using Swarm.Images.Archives;
 
 namespace Swarm.Engine.Tests.Containers;
 
@@ -153,7 +155,7 @@ public sealed class FrozenVolumeTests
         var options = new Dictionary<string, string> { ["type"] = "tmpfs", ["device"] = "tmpfs" };
 
         // A volume in memory gets no copy, so it is sent during the freeze.
-        fixture.Engine.Volumes.Create(new Engine.Volumes.VolumeCreateRequest { Name = "data", DriverOpts = options }, anonymous: false);
+        fixture.Engine.Volumes.Create(new VolumeCreateRequest { Name = "data", DriverOpts = options }, anonymous: false);
         var container = await fixture.RunAsync(Serve, WithVolume);
         using var thawed = new ManualResetEventSlim();
         List<bool> states = [];
@@ -193,7 +195,7 @@ public sealed class FrozenVolumeTests
         await Task.Run(() => fixture.Engine.VolumeExporter.Export(request, receiver, default));
 
         sent.Position = 0;
-        Assert.NotNull((await Engine.Volumes.FreezeReport.ReadAsync(sent, default)).Duration);
+        Assert.NotNull((await FreezeReport.ReadAsync(sent, default)).Duration);
         Assert.Contains("in the freeze", await new StreamReader(sent).ReadToEndAsync(), StringComparison.Ordinal);
         Assert.Empty(Directory.GetDirectories(fixture.Options.VolumesPath, "_backup-*", SearchOption.AllDirectories));
     }

@@ -1,4 +1,4 @@
-using Swarm.Engine.Runtime;
+using Swarm.Engine.Init;
 
 namespace Swarm.Engine.Tests.Containers;
 

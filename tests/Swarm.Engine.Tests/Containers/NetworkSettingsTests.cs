@@ -3,6 +3,7 @@ using System.Net;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Records;
+using Swarm.Images;
 
 namespace Swarm.Engine.Tests.Containers;
 

@@ -1,9 +1,10 @@
 using System.Text.Json;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Images;
 using Swarm.Engine.Records;
 using Swarm.Engine.Runtime;
+using Swarm.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.Engine.Tests.Containers;
 

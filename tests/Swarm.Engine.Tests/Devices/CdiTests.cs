@@ -3,6 +3,7 @@ using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Devices;
 using Swarm.Engine.Logs;
 using Swarm.Engine.Tests.Containers;
+using Swarm.Images;
 
 namespace Swarm.Engine.Tests.Devices;
 

@@ -1,8 +1,9 @@
 using System.Text;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Files;
 using Swarm.Engine.Tests.Containers;
+using Swarm.Images;
+using Swarm.Images.Archives;
 
 namespace Swarm.Engine.Tests.Files;
 

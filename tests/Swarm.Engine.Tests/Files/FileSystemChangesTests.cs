@@ -1,5 +1,5 @@
 using Swarm.Engine.Files;
-using Swarm.Engine.Layers;
+using Swarm.Images.Layers;
 
 namespace Swarm.Engine.Tests.Files;
 

@@ -1,4 +1,5 @@
 using Swarm.Engine.Runtime;
+using Swarm.Images;
 
 namespace Swarm.Engine.Tests.Runtime;
 

@@ -2,6 +2,7 @@ using Swarm.Engine.Configuration;
 using Swarm.Engine.Containers;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Tests.Containers;
+using Swarm.Images;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Tests.Runtime;

@@ -1,7 +1,8 @@
-using Swarm.Engine.Archives;
 using Swarm.Engine.Configuration;
-using Swarm.Engine.Events;
 using Swarm.Engine.Volumes;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Events;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Tests.Volumes;

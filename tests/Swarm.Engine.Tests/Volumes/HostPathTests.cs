@@ -1,6 +1,7 @@
 using System.Diagnostics;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Volumes;
+using Swarm.Images;
+using Swarm.Images.Archives;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Tests.Volumes;

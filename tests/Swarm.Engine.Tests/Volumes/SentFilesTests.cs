@@ -1,7 +1,6 @@
-using Swarm.Engine.Archives;
-using Swarm.Engine.UserNamespaces;
 using Swarm.Engine.Volumes;
-using Swarm.Testing;
+using Swarm.Images.Archives;
+using Swarm.Images.UserNamespaces;
 
 namespace Swarm.Engine.Tests.Volumes;
 

@@ -1,13 +1,14 @@
 using System.Diagnostics;
 using System.Formats.Tar;
 using System.IO.MemoryMappedFiles;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Configuration;
-using Swarm.Engine.Events;
-using Swarm.Engine.Layers;
+using Swarm.Engine.Containers;
 using Swarm.Engine.Tests.Containers;
 using Swarm.Engine.Volumes;
 using Swarm.Engine.Volumes.Transfer;
+using Swarm.Images.Archives;
+using Swarm.Images.Events;
+using Swarm.Images.Layers;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Tests.Volumes;
@@ -165,7 +166,7 @@ public sealed class TemporaryCopyTests : IDisposable
         Assert.Equal("first\n", Run("find volumes -name first -printf '%f\\n'", Disk));
     }
 
-    private static Engine.Containers.ExportRequest Request =>
+    private static ExportRequest Request =>
         new([Name], Pause: true, PauseLimit: null, IsSparse: false, ListsChanges: false) { ReportsFreeze = true };
 
     /// <param name="megabytes">XFS needs 300.</param>

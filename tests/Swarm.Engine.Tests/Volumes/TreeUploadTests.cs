@@ -1,6 +1,6 @@
-using Swarm.Engine.UserNamespaces;
 using Swarm.Engine.Volumes;
 using Swarm.Engine.Volumes.Transfer;
+using Swarm.Images.UserNamespaces;
 
 namespace Swarm.Engine.Tests.Volumes;
 

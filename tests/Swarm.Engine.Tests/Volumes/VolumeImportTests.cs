@@ -1,7 +1,7 @@
 using Swarm.Engine.Configuration;
-using Swarm.Engine.Events;
-using Swarm.Engine.UserNamespaces;
 using Swarm.Engine.Volumes;
+using Swarm.Images.Events;
+using Swarm.Images.UserNamespaces;
 
 namespace Swarm.Engine.Tests.Volumes;
 

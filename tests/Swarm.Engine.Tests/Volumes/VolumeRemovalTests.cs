@@ -1,9 +1,9 @@
-using Swarm.Engine.Archives;
 using Swarm.Engine.Configuration;
-using Swarm.Engine.Events;
-using Swarm.Engine.Layers;
-using Swarm.Engine.UserNamespaces;
 using Swarm.Engine.Volumes;
+using Swarm.Images.Archives;
+using Swarm.Images.Events;
+using Swarm.Images.Layers;
+using Swarm.Images.UserNamespaces;
 using Swarm.Linux;
 
 namespace Swarm.Engine.Tests.Volumes;

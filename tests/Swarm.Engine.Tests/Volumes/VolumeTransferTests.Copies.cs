@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
-using Swarm.Engine.Archives;
-using Swarm.Engine.UserNamespaces;
 using Swarm.Engine.Volumes;
 using Swarm.Engine.Volumes.Transfer;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.UserNamespaces;
 
 namespace Swarm.Engine.Tests.Volumes;
 

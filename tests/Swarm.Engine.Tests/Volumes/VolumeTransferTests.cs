@@ -1,11 +1,12 @@
 using System.Diagnostics;
 using System.IO.MemoryMappedFiles;
 using System.Text;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Configuration;
-using Swarm.Engine.Events;
 using Swarm.Engine.Volumes;
 using Swarm.Engine.Volumes.Transfer;
+using Swarm.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Events;
 
 namespace Swarm.Engine.Tests.Volumes;
 

@@ -1,5 +1,5 @@
-using Swarm.Engine.Archives;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images.Archives;
+using Swarm.Images.UserNamespaces;
 
 namespace Swarm.Images.Tests.Archives;
 

@@ -1,5 +1,5 @@
 using System.IO.Compression;
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 
 namespace Swarm.Images.Tests.Archives;
 

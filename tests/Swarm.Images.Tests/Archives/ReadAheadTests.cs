@@ -1,4 +1,4 @@
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 
 namespace Swarm.Images.Tests.Archives;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using CsCheck;
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 
 namespace Swarm.Images.Tests.Archives;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Security.Cryptography;
-using Swarm.Engine;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Layers;
+using Swarm.Images.Archives;
+using Swarm.Images.Images;
+using Swarm.Images.Layers;
 using Swarm.Registry;
 
 namespace Swarm.Images.Tests.Images;
@@ -39,7 +39,7 @@ public sealed class HostileRegistryTests
     {
         var (archive, _) = Filled(64L << 20, 64L << 20, 1, zstd: true);
         var error = await GetErrorOnSmallDiskAsync<IOException>("32m", fixture =>
-            fixture.Images.ImportAsync(new MemoryStream(archive), new Engine.Images.ImageImport(), default)
+            fixture.Images.ImportAsync(new MemoryStream(archive), new ImageImport(), default)
         );
         Assert.EndsWith("2 MiB are reserved", error.Message, StringComparison.Ordinal);
     }
@@ -174,7 +174,7 @@ public sealed class HostileRegistryTests
         using var cancelled = new CancellationTokenSource();
         var waiting = 0;
         var bothWait = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        void Count(Swarm.Engine.Images.PullProgress step)
+        void Count(PullProgress step)
         {
             if (step.Status == "Pulling fs layer" && Interlocked.Increment(ref waiting) == 2)
             {

@@ -1,6 +1,5 @@
 using System.Text;
-using Swarm.Engine;
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 using Swarm.Registry;
 
 namespace Swarm.Images.Tests.Images;

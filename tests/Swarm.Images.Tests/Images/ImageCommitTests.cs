@@ -1,8 +1,7 @@
 using System.Text;
-using Swarm.Engine;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Images;
 
 namespace Swarm.Images.Tests.Images;
 

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 
 namespace Swarm.Images.Tests.Images;

@@ -1,6 +1,5 @@
 using System.Text;
-using Swarm.Engine;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 
 namespace Swarm.Images.Tests.Images;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 
 namespace Swarm.Images.Tests.Images;

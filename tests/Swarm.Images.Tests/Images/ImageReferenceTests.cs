@@ -1,5 +1,4 @@
-using Swarm.Engine;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.Images.Tests.Images;
 

@@ -1,7 +1,5 @@
 using System.Text.Json.Nodes;
-using Swarm.Engine;
-using Swarm.Engine.Images;
-using Swarm.Registry;
+using Swarm.Images.Images;
 
 namespace Swarm.Images.Tests.Images;
 

@@ -1,6 +1,5 @@
 using System.Net;
-using Swarm.Engine;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 
 namespace Swarm.Images.Tests.Images;
 

@@ -1,10 +1,9 @@
 using System.IO.Compression;
 using System.Text;
-using Swarm.Engine;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Containers.Wire;
-using Swarm.Engine.Events;
-using Swarm.Engine.Images;
+using Swarm.Images.Archives;
+using Swarm.Images.Events;
+using Swarm.Images.Images;
 using Swarm.Registry;
 
 namespace Swarm.Images.Tests.Images;

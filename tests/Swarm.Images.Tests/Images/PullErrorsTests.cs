@@ -1,5 +1,5 @@
 using System.Text;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 
 namespace Swarm.Images.Tests.Images;

@@ -1,6 +1,5 @@
-using Swarm.Engine;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Layers;
+using Swarm.Images.Archives;
+using Swarm.Images.Layers;
 using Swarm.Images.Tests.Images;
 
 namespace Swarm.Images.Tests.Layers;

@@ -1,6 +1,6 @@
 using System.Formats.Tar;
-using Swarm.Engine.Archives;
-using Swarm.Engine.Layers;
+using Swarm.Images.Archives;
+using Swarm.Images.Layers;
 using Swarm.Registry;
 
 namespace Swarm.Images.Tests.Layers;

@@ -1,4 +1,4 @@
-using Swarm.Engine.Layers;
+using Swarm.Images.Layers;
 
 namespace Swarm.Images.Tests.Layers;
 

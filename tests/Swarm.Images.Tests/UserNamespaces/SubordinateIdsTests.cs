@@ -1,5 +1,4 @@
-using Swarm.Engine;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images.UserNamespaces;
 
 namespace Swarm.Images.Tests.UserNamespaces;
 

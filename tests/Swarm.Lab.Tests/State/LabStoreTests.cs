@@ -1,3 +1,4 @@
+using Swarm.Lab.Network;
 using Swarm.Lab.Processes;
 using Swarm.Lab.State;
 
@@ -55,7 +56,7 @@ public sealed class LabStoreTests
         var store = new LabStore(temporary.Host);
         var record = Records.Lab() with { Cuts = [new("m1", "m2")], DiskBytes = 1 << 26 };
         store.Save(record.With(record.Nodes[0] with { Loss = 0.25 }));
-        Assert.Equal([new Swarm.Lab.Network.Cut("m1", "m2")], store.Get("demo").Cuts.AsEnumerable());
+        Assert.Equal([new Cut("m1", "m2")], store.Get("demo").Cuts.AsEnumerable());
         Assert.Equal((0.25, 1L << 26), (store.Get("demo").Nodes[0].Loss, store.Get("demo").DiskBytes));
 
         File.WriteAllText(

@@ -1,7 +1,6 @@
 using Swarm.Manager.Allocation;
 using Swarm.Manager.Control;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Requests;
 using Swarm.Model;
 using Swarm.Store;
 

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Manager.Checkups;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Tests.Logs;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Operations.Checkups;
+using Swarm.Manager.Tests.Operations.Logs;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;

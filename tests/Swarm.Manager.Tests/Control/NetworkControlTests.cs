@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
 using Swarm.Manager.Control;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -359,11 +359,8 @@ public sealed class NetworkControlTests
     public async Task Network_names_in_a_service_spec_are_resolved_to_ids()
     {
         var network = await _control.CreateAsync(Requested("front"), None);
-        var services = new ServiceControl(
-            _store,
-            new IdSource(new Random(9)),
-            TimeProvider.System,
-            name => name is "mine" or "host" ? name : null
+        var services = new ServiceControl(_store, new IdSource(new Random(9)), TimeProvider.System, name =>
+            name is "mine" or "host" ? name : null
         );
         foreach (var input in (string[])["front", network.Id, network.Id[..6]])
         {

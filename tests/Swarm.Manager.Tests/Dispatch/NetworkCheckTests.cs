@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using Swarm.Manager.Allocation.Networks;
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Dispatch;
-using Swarm.Manager.Networks;
-using Swarm.Manager.Requests;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
+using Swarm.Manager.Allocation.Networks;
 using Swarm.Manager.Dispatch;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Networks;
 using Swarm.Model;
 using Swarm.Rpc.Dispatch;
 using Swarm.Store;

@@ -1,9 +1,9 @@
+using Swarm.Manager.Labels;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Timing;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Example;
+namespace Swarm.Manager.Tests.Features;
 
 /// <summary>Removes a service with the label example.after=24h when it has that age.</summary>
 internal sealed class ExampleLoop : ControlLoop

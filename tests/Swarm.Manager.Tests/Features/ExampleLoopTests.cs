@@ -1,6 +1,4 @@
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Manager.Example;
-using Swarm.Manager.Timing;
 using Swarm.Model;
 
 namespace Swarm.Manager.Tests.Features;

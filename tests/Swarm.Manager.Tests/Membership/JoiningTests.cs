@@ -1,13 +1,14 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
-using Swarm.Manager.Certificates;
 using Swarm.Manager.Membership;
+using Swarm.Manager.Membership.Certificates;
 using Swarm.Model;
 using Swarm.Rpc.Certificates;
 using Swarm.Rpc.Clients;
 using Swarm.Rpc.Hosting;
 using Swarm.Rpc.Membership;
 using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
 namespace Swarm.Manager.Tests.Membership;

@@ -1,4 +1,4 @@
-using Swarm.Manager.Certificates;
+using Swarm.Manager.Membership.Certificates;
 using Swarm.Model;
 using Swarm.Rpc.Clients;
 using Swarm.Security;

@@ -1,13 +1,13 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
-using Swarm.Manager.Certificates;
 using Swarm.Manager.Membership;
+using Swarm.Manager.Membership.Certificates;
 using Swarm.Rpc;
 using Swarm.Rpc.Clients;
 using Swarm.Rpc.Hosting;
 using Swarm.Rpc.Membership;
 using Swarm.Security;
-using Swarm.Store;
+using Swarm.Security.Certificates;
 using Swarm.Store.Consensus;
 using Swarm.Store.Consensus.Raft;
 using Swarm.Store.Replication;

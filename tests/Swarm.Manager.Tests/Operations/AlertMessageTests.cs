@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Swarm.Manager.Alerts;
+using Swarm.Manager.Operations.Alerts;
 using Swarm.Model;
 
-namespace Swarm.Manager.Tests;
+namespace Swarm.Manager.Tests.Operations;
 
 public sealed class AlertMessageTests
 {

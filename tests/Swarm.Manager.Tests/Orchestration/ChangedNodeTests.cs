@@ -1,5 +1,5 @@
-using Swarm.Manager.Reaping;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Reaping;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
 namespace Swarm.Manager.Tests.Orchestration;

@@ -1,6 +1,6 @@
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
-using TaskFactory = Swarm.Manager.Slots.TaskFactory;
+using TaskFactory = Swarm.Manager.Orchestration.Slots.TaskFactory;
 
 namespace Swarm.Manager.Tests.Orchestration;
 

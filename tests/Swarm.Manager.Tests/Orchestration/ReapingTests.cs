@@ -1,4 +1,4 @@
-using Swarm.Manager.Reaping;
+using Swarm.Manager.Orchestration.Reaping;
 using Swarm.Model;
 
 namespace Swarm.Manager.Tests.Orchestration;

@@ -1,9 +1,8 @@
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Allocation;
 using Swarm.Manager.Orchestration;
-using Swarm.Manager.Reaping;
+using Swarm.Manager.Orchestration.Reaping;
 using Swarm.Manager.Scheduling;
-using Swarm.Manager.Slots;
 using Swarm.Model;
 
 namespace Swarm.Manager.Tests.Orchestration;

@@ -1,4 +1,4 @@
-using Swarm.Manager.Restart;
+using Swarm.Manager.Orchestration.Restart;
 using Swarm.Model;
 
 namespace Swarm.Manager.Tests.Orchestration;

@@ -1,5 +1,5 @@
 using Swarm.Manager.Orchestration;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 
 namespace Swarm.Manager.Tests.Orchestration;

@@ -1,7 +1,8 @@
+using Swarm.Manager.History;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Orchestration;
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Rollout;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
 namespace Swarm.Manager.Tests.Orchestration;

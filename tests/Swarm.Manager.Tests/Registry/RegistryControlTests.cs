@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Time.Testing;
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Registry;
-using Swarm.Manager.Requests;
 using Swarm.Model;
 using Swarm.Store;
 

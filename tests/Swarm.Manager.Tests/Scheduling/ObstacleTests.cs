@@ -1,5 +1,5 @@
-using Swarm.Manager.Checkups;
 using Swarm.Manager.Dispatch;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Model;
 
 namespace Swarm.Manager.Tests.Scheduling;

@@ -3,10 +3,9 @@ using CsCheck;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Allocation;
 using Swarm.Manager.Orchestration;
-using Swarm.Manager.Reaping;
+using Swarm.Manager.Orchestration.Reaping;
 using Swarm.Manager.Scheduling;
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Manager.Slots;
 using Swarm.Model;
 using Swarm.Store;
 

@@ -1,5 +1,4 @@
 using System.Net;
-using Swarm.Networking.Bridge;
 using Swarm.Networking.Ipam;
 
 namespace Swarm.Networking.Tests.Bridge;

@@ -2,6 +2,7 @@ using System.Net;
 using Swarm.Linux;
 using Swarm.Networking.Bridge;
 using Swarm.Networking.Netlink;
+using Swarm.Networking.Networks;
 using Swarm.Networking.Ports;
 using Swarm.Networking.Sandboxes;
 
@@ -355,8 +356,7 @@ public sealed class LifeTests
         Assert.Equal(IPNetwork.Parse("172.17.0.0/16"), Networks()[0].Pools[0].Subnet);
         Assert.NotNull(net.Bridge.Sandboxes["a"].On(net.Bridge.DefaultId));
 
-        List<Networking.Networks.NetworkRecord> Networks() =>
-            [.. net.Bridge.Records.Values.OrderBy(network => network.Name, StringComparer.Ordinal)];
+        List<NetworkRecord> Networks() => [.. net.Bridge.Records.Values.OrderBy(network => network.Name, StringComparer.Ordinal)];
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Swarm.Networking.Netlink;
 using Swarm.Networking.Ports;
 
 namespace Swarm.Networking.Tests.Bridge;
@@ -99,7 +100,7 @@ public sealed class TrafficTests : IAsyncLifetime
     {
         var a = await AttachAsync("a");
         _net.Serve("a", 80);
-        using var route = Swarm.Networking.Netlink.RouteSocket.In(_net.Outside);
+        using var route = RouteSocket.In(_net.Outside);
         route.AddRoute(IPNetwork.Parse("172.17.0.0/16"), IPAddress.Parse(Topology.HostAddress), 0);
         Assert.Equal("", Topology.Ask(_net.Outside, a.ToString(), 80));
         Assert.StartsWith("a ", Topology.Ask(_net.Host, a.ToString(), 80));
@@ -111,7 +112,7 @@ public sealed class TrafficTests : IAsyncLifetime
         await AttachAsync("a");
         _net.Serve(_net.Host, 9999, "private");
         using var ns = _net.Open("a");
-        using var route = Swarm.Networking.Netlink.RouteSocket.In(ns);
+        using var route = RouteSocket.In(ns);
         ns.Run(() => File.WriteAllText("/proc/sys/net/ipv4/conf/eth0/route_localnet", "1"));
         route.AddRoute(IPNetwork.Parse("127.0.0.5/32"), IPAddress.Parse("172.17.0.1"), 0);
         Assert.Equal("", Topology.Ask(ns, "127.0.0.5", 9999));

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Text.Json;
 using Swarm.Model;
-using Swarm.Networking.Bridge;
 using Swarm.Networking.Dns;
 using Swarm.Networking.Networks;
 using Swarm.Networking.Overlay;

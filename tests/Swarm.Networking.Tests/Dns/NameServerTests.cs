@@ -2,8 +2,6 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Swarm.Linux;
-using Swarm.Networking.Bridge;
-using Swarm.Networking.Dns;
 using Swarm.Networking.Sandboxes;
 
 namespace Swarm.Networking.Tests.Dns;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Swarm.Model;
-using Swarm.Networking.Bridge;
 using Swarm.Networking.Netlink;
 using Swarm.Networking.Networks;
 

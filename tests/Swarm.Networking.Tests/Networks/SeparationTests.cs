@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Net;
-using Swarm.Networking.Bridge;
 using Swarm.Networking.Netlink;
 using Swarm.Networking.Ports;
 using Swarm.Networking.Sandboxes;

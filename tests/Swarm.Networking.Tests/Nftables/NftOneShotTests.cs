@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Swarm.Linux;
 using Swarm.Networking.Nftables;
 
 namespace Swarm.Networking.Tests.Nftables;
@@ -6,7 +7,7 @@ namespace Swarm.Networking.Tests.Nftables;
 public sealed class NftOneShotTests : IDisposable
 {
     private readonly Namespaces _namespaces = new();
-    private readonly Swarm.Linux.NetworkNamespace _ns;
+    private readonly NetworkNamespace _ns;
 
     public NftOneShotTests() => _ns = _namespaces.Add("host");
 

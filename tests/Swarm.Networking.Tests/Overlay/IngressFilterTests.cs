@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Swarm.Model;
+using Swarm.Networking.Overlay;
 
 namespace Swarm.Networking.Tests.Overlay;
 
@@ -69,7 +70,7 @@ public sealed class IngressFilterTests : IAsyncLifetime
     private async Task<bool> NodeReachesAsync(int port)
     {
         using var socket = _net.Hosts["h2"].Run(() => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp));
-        new Networking.Overlay.IngressSockets("swarm0").Bind(socket);
+        new IngressSockets("swarm0").Bind(socket);
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(2));
         return await Record.ExceptionAsync(async () =>
             await socket.ConnectAsync(IPAddress.Parse(ShopAddresses().First()), port, timeout.Token)

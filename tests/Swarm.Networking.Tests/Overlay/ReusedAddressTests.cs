@@ -1,6 +1,5 @@
 using System.Net;
 using Swarm.Linux;
-using Swarm.Networking.Bridge;
 using Swarm.Networking.Sandboxes;
 
 namespace Swarm.Networking.Tests.Overlay;

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Linux;
 using Swarm.Networking.Netlink;
 using Swarm.Networking.Ports;
 

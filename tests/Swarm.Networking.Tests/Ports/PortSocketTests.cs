@@ -1,7 +1,6 @@
 using System.Net;
 using Swarm.Linux;
 using Swarm.Networking.Ports;
-using Swarm.Networking.Tests.Netlink;
 
 namespace Swarm.Networking.Tests.Ports;
 

@@ -1,6 +1,6 @@
 using System.Text;
-using Swarm.Engine;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 
 namespace Swarm.Parsers.Tests.Budgets;

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using Swarm.Engine;
-using Swarm.Engine.Build.Dockerfiles;
+using Swarm.Images;
+using Swarm.Images.Dockerfiles;
 
 namespace Swarm.Parsers.Tests.Fuzzing;
 

@@ -2,9 +2,11 @@ using System.Collections.Immutable;
 using Swarm.Compose.Conversion;
 using Swarm.Engine;
 using Swarm.Engine.Configuration;
-using Swarm.Manager.Scaling;
+using Swarm.Images;
+using Swarm.Linux;
+using Swarm.Manager.Features.Cron;
+using Swarm.Manager.Features.Scaling;
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Manager.Timing;
 using Swarm.Model;
 
 namespace Swarm.Parsers.Tests.Fuzzing;
@@ -78,8 +80,8 @@ public sealed class ValueFuzzTests(ITestOutputHelper output)
 
     private static void ReadReference(string text)
     {
-        var reference = Engine.Images.ImageReference.Parse(text);
-        Assert.Equal(reference, Engine.Images.ImageReference.TryParse(reference.Canonical, out _));
+        var reference = Images.Images.ImageReference.Parse(text);
+        Assert.Equal(reference, Images.Images.ImageReference.TryParse(reference.Canonical, out _));
     }
 
     private static bool IsConstraint(string text)

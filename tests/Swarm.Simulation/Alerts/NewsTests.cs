@@ -1,5 +1,5 @@
-using Swarm.Manager.Alerts;
 using Swarm.Manager.Inventory;
+using Swarm.Manager.Operations.Alerts;
 using Swarm.Model;
 using Swarm.Simulation.World;
 
@@ -80,7 +80,7 @@ public sealed class NewsTests : AlertTest
     public void A_failed_update_is_sent_at_once_and_ends_with_the_next(FailureAction action, string text)
     {
         Deploy(Web with { Update = OneByOne with { FailureAction = action } });
-        UpdateTo(Images.Broken);
+        UpdateTo(SimulatedImages.Broken);
         Assert.True(World.Run(TimeSpan.FromMinutes(1), () => Service.Update?.Cause > UpdateCause.None));
         Run(3);
         AssertMessages(text);
@@ -92,7 +92,7 @@ public sealed class NewsTests : AlertTest
     [Fact]
     public void A_job_that_fails_every_minute_is_sent_once_and_ends_with_a_success()
     {
-        var job = Operator.WithLabel(Operator.WithImage(Web, Images.Broken), "swarm.cron", "* * * * *");
+        var job = Operator.WithLabel(Operator.WithImage(Web, SimulatedImages.Broken), "swarm.cron", "* * * * *");
         User.Create(
             job with
             {
@@ -105,17 +105,17 @@ public sealed class NewsTests : AlertTest
         Run(70);
         AssertMessages("the last scheduled run of web failed.*swarm cron run web");
         Run(600);
-        UpdateTo(Images.Brief);
+        UpdateTo(SimulatedImages.Brief);
         Run(100);
         AssertMessages("1 failing", "1 resolved");
     }
 
     [Theory]
-    [InlineData(Images.Crashing)]
-    [InlineData(Images.Leaking)]
-    [InlineData(Images.Unhealthy)]
-    [InlineData(Images.Missing)]
-    [InlineData(Images.Brief)]
+    [InlineData(SimulatedImages.Crashing)]
+    [InlineData(SimulatedImages.Leaking)]
+    [InlineData(SimulatedImages.Unhealthy)]
+    [InlineData(SimulatedImages.Missing)]
+    [InlineData(SimulatedImages.Brief)]
     public void A_crash_loop_is_one_failure(string image)
     {
         User.Create(Operator.WithImage(Named(Name), image));
@@ -199,9 +199,9 @@ public sealed class NewsTests : AlertTest
     [Fact]
     public void A_service_is_resolved_only_when_its_new_task_runs()
     {
-        User.Create(Operator.WithImage(Named(Name), Images.Crashing));
+        User.Create(Operator.WithImage(Named(Name), SimulatedImages.Crashing));
         Run(90);
-        UpdateTo(Images.Hanging);
+        UpdateTo(SimulatedImages.Hanging);
         Run(100);
         AssertMessages("1 failing");
         UpdateTo(Next);
@@ -212,7 +212,7 @@ public sealed class NewsTests : AlertTest
     [Fact]
     public void A_task_that_never_starts_is_sent_late()
     {
-        User.Create(Operator.WithImage(Named(Name), Images.Hanging));
+        User.Create(Operator.WithImage(Named(Name), SimulatedImages.Hanging));
         Run(900);
         AssertMessages();
         Run(90);
@@ -224,13 +224,13 @@ public sealed class NewsTests : AlertTest
     {
         Deploy(Web with { Replicas = 4, Task = Web.Task with { Placement = Web.Task.Placement with { MaxReplicasPerNode = 1 } } });
         Run(200);
-        BreakStarts(Images.Slow);
+        BreakStarts(SimulatedImages.Slow);
         Serving.ForEach(Crash);
         Run(300);
         AssertMessages("runs 3 of 4", "runs 0 of 4");
         BreakStarts();
         Run(600);
-        BreakStarts(Images.Slow);
+        BreakStarts(SimulatedImages.Slow);
         Serving.ForEach(Crash);
         Run(90);
         AssertMessages("runs 3 of 4", "runs 0 of 4", "runs 0 of 4");

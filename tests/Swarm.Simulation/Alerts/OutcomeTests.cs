@@ -1,4 +1,4 @@
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 using Swarm.Simulation.World;
 using Swarm.Store;
@@ -16,14 +16,14 @@ public sealed class OutcomeTests : AlertTest
     public void A_job_that_hangs_is_sent_a_minute_after_its_next_run_was_due(string overlap)
     {
         var job = Operator.WithLabel(Operator.WithLabel(One, "swarm.cron", "*/5 * * * *"), "swarm.cron.overlap", overlap);
-        job = Operator.WithLabel(Operator.WithImage(job, Images.Hanging), "swarm.cron.history", "1");
+        job = Operator.WithLabel(Operator.WithImage(job, SimulatedImages.Hanging), "swarm.cron.history", "1");
         User.Create(job with { Mode = ServiceMode.ReplicatedJob, TotalCompletions = 1 });
         Assert.True(World.Run(TimeSpan.FromMinutes(6), () => Tasks.Any()));
         Run(290);
         AssertMessages();
         Run(80);
         AssertMessages("scheduled run of web did not take place, or did not end.*swarm.cron.timeout");
-        Update(spec => Operator.WithLabel(Operator.WithImage(spec, Images.Brief), "swarm.cron.overlap", "replace"));
+        Update(spec => Operator.WithLabel(Operator.WithImage(spec, SimulatedImages.Brief), "swarm.cron.overlap", "replace"));
         Run(330);
         AssertMessages("1 failing", "1 resolved");
     }
@@ -41,8 +41,8 @@ public sealed class OutcomeTests : AlertTest
     }
 
     [Theory]
-    [InlineData(Images.Crashing)]
-    [InlineData(Images.Missing)]
+    [InlineData(SimulatedImages.Crashing)]
+    [InlineData(SimulatedImages.Missing)]
     public void A_crash_loop_is_sent_although_no_ended_task_is_kept(string image)
     {
         var cluster = World.Store.View.Cluster!;

@@ -51,7 +51,7 @@ internal static class Aftermath
             return "has lost its secret";
         }
 
-        var isSound = !Images.Bad.Contains(Images.NameOf(task.Spec)) && task.Spec.Placement.Constraints.IsEmpty;
+        var isSound = !SimulatedImages.Bad.Contains(SimulatedImages.NameOf(task.Spec)) && task.Spec.Placement.Constraints.IsEmpty;
         if (isSound && !HasNoAttemptLeft(view, task) && (task.Status.State != TaskState.Running || node?.Status.State != NodeState.Ready))
         {
             return "does not serve";

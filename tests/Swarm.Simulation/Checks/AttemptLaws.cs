@@ -90,8 +90,8 @@ internal sealed class AttemptLaws(SimulatedCluster world)
         if (
             view.Services.Find(stopped.ServiceId) is not { UpdateStatus.State: UpdateState.Updating } service
             || service.Spec.Update is not { FailureAction: not FailureAction.Continue, Parallelism: > 0 } config
-            || Images.Bad.Contains(Images.NameOf(stopped.Spec))
-            || !Companions(view, stopped).Any(next => Images.Bad.Contains(Images.NameOf(next.Spec)))
+            || SimulatedImages.Bad.Contains(SimulatedImages.NameOf(stopped.Spec))
+            || !Companions(view, stopped).Any(next => SimulatedImages.Bad.Contains(SimulatedImages.NameOf(next.Spec)))
         )
         {
             return null;

@@ -80,7 +80,8 @@ internal sealed class RevisionLaw(SimulatedCluster world, string name)
         }
     }
 
-    private static bool IsSound(TaskSpec spec) => !Images.Bad.Contains(Images.NameOf(spec)) && spec.Placement.Constraints.IsEmpty;
+    private static bool IsSound(TaskSpec spec) =>
+        !SimulatedImages.Bad.Contains(SimulatedImages.NameOf(spec)) && spec.Placement.Constraints.IsEmpty;
 
     private void Ask()
     {

@@ -1,4 +1,7 @@
+using Swarm.Manager.Orchestration.Slots;
+using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
+using Swarm.Model.Templates;
 using Swarm.Simulation.World;
 using Swarm.Store;
 
@@ -98,7 +101,7 @@ internal sealed class ServingLaws(SimulatedCluster world)
         }
 
         var isDrained = node.Spec.Availability == NodeAvailability.Drain || !Suits(node, task.Spec);
-        var deadline = task.Slot == 0 ? TimeSpan.Zero : Manager.Slots.Deadlines.OfDrain(service.Spec);
+        var deadline = task.Slot == 0 ? TimeSpan.Zero : Deadlines.OfDrain(service.Spec);
         if (!task.Status.IsUp || (isDrained && _changedAt.GetValueOrDefault(node.Id) + deadline <= world.Time.Elapsed))
         {
             return true;
@@ -159,11 +162,11 @@ internal sealed class ServingLaws(SimulatedCluster world)
     }
 
     private static bool Suits(Node node, TaskSpec spec) =>
-        Manager.Scheduling.Filters.Constraint.Parse(spec.Placement.Constraints, out _)!.Value.All(one => one.IsSatisfiedBy(node));
+        Constraint.Parse(spec.Placement.Constraints, out _)!.Value.All(one => one.IsSatisfiedBy(node));
 
     private static bool DataLeaves(StoreView view, SwarmTask task) =>
         view.Volumes.Any(volume =>
-            Model.Templates.NamedVolume.IsMountedBy(task, volume.Name)
+            NamedVolume.IsMountedBy(task, volume.Name)
             && (volume.Move is { IsStopping: true } || volume.PendingCopyId.Length > 0 || volume.NodeId != task.NodeId)
         );
 }

@@ -1,4 +1,4 @@
-using Swarm.Manager.Sites;
+using Swarm.Manager.Features.Sites;
 using Swarm.Model;
 using Swarm.Store;
 

@@ -1,8 +1,7 @@
 using Swarm.Manager.Control;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Simulation.World;
-using Swarm.Store;
 
 namespace Swarm.Simulation.Deployments;
 
@@ -35,7 +34,7 @@ public sealed class JobTests : DeploymentTest
     [Fact]
     public void Job_waits_for_the_database_as_this_deployment_leaves_it()
     {
-        var begun = Begin(new Shop(2) { DatabaseImage = $"{Images.Slow}:2" });
+        var begun = Begin(new Shop(2) { DatabaseImage = $"{SimulatedImages.Slow}:2" });
         Run(7);
         Assert.Equal("waiting for service shop_db to be healthy", StepOf(Now(begun), Shop.Migration).Text);
         Assert.Equal(DeploymentOutcome.Completed, End(begun).Outcome);
@@ -44,7 +43,11 @@ public sealed class JobTests : DeploymentTest
     [Fact]
     public void Wait_for_a_job_does_not_use_up_the_deadline_of_an_update()
     {
-        var files = new Shop(2) { JobImage = Images.LongJob, WithWeb = spec => Operator.WithLabel(spec, UpdateDeadline.Label, "10s") };
+        var files = new Shop(2)
+        {
+            JobImage = SimulatedImages.LongJob,
+            WithWeb = spec => Operator.WithLabel(spec, UpdateDeadline.Label, "10s"),
+        };
         Assert.Equal(DeploymentOutcome.Completed, Release(files).Outcome);
         AssertImages("image:2", "image:2");
     }
@@ -74,7 +77,7 @@ public sealed class JobTests : DeploymentTest
     [InlineData("image:2", UpdateState.Updating)]
     public void Job_of_a_failed_release_blocks_only_another_image(string image, UpdateState state)
     {
-        Release(new Shop(2) { JobImage = Images.FailingJob });
+        Release(new Shop(2) { JobImage = SimulatedImages.FailingJob });
         User.Update(Shop.Web, spec => Operator.WithImage(spec with { Task = spec.Task with { ForceUpdate = 1 } }, image));
         Run(30);
         Assert.Equal(state, User.Service(Shop.Web).UpdateStatus!.State);
@@ -83,7 +86,7 @@ public sealed class JobTests : DeploymentTest
     [Fact]
     public void Release_by_another_command_is_not_overwritten_when_the_job_ends()
     {
-        var begun = Begin(new Shop(2) { JobImage = Images.LongJob });
+        var begun = Begin(new Shop(2) { JobImage = SimulatedImages.LongJob });
         Run(10);
         User.Update(Shop.Web, spec => Operator.WithImage(spec, "hotfix:1"));
         Assert.Equal(DeploymentOutcome.Superseded, End(begun).Outcome);
@@ -107,7 +110,7 @@ public sealed class JobTests : DeploymentTest
     [Fact]
     public void Optional_dependency_that_is_pruned_is_not_waited_for()
     {
-        User.Create(Shop.Spec("shop_cache", Images.Broken, dependency: null));
+        User.Create(Shop.Spec("shop_cache", SimulatedImages.Broken, dependency: null));
         var files = new Shop(2) { WithWeb = spec => Operator.WithLabel(spec, DependencyLabel.Name, "shop_cache:service_healthy:optional") };
         var ended = Release(new StackRelease(Shop.Name, files.Specs) { Removed = [User.Service("shop_cache").Id] });
         Assert.Equal((DeploymentOutcome.Completed, null), (ended.Outcome, User.Service("shop_cache")));
@@ -145,7 +148,7 @@ public sealed class JobTests : DeploymentTest
     [Fact]
     public void Later_deployment_waits_for_a_running_job_and_supersedes_the_earlier()
     {
-        var earlier = Begin(new Shop(2) { JobImage = Images.LongJob });
+        var earlier = Begin(new Shop(2) { JobImage = SimulatedImages.LongJob });
         Run(15);
         var later = Begin(new Shop(3));
         Run(10);
@@ -160,7 +163,7 @@ public sealed class JobTests : DeploymentTest
     [Fact]
     public void Only_the_flag_replaces_a_job_that_hangs()
     {
-        Begin(new Shop(2) { JobImage = Images.EndlessJob });
+        Begin(new Shop(2) { JobImage = SimulatedImages.EndlessJob });
         Run(15);
         var patient = Begin(new Shop(3));
         Run(3600);
@@ -171,7 +174,7 @@ public sealed class JobTests : DeploymentTest
     [Fact]
     public void Repeated_command_follows_the_deployment_that_runs_across_an_election()
     {
-        var files = new Shop(2) { JobImage = Images.LongJob };
+        var files = new Shop(2) { JobImage = SimulatedImages.LongJob };
         var first = Begin(files);
         Run(15);
         ChangeLeader();
@@ -182,7 +185,7 @@ public sealed class JobTests : DeploymentTest
     [Fact]
     public void Scaling_while_the_job_runs_adds_old_replicas_and_outlasts_the_release()
     {
-        var begun = Begin(new Shop(2) { JobImage = Images.LongJob });
+        var begun = Begin(new Shop(2) { JobImage = SimulatedImages.LongJob });
         Run(5);
         User.Update(Shop.Web, spec => spec with { Replicas = 4 });
         Run(15);
@@ -196,7 +199,7 @@ public sealed class JobTests : DeploymentTest
         var secret = User.WithSecret(new(), "key").Task.Container.Secrets;
         var files = new Shop(2)
         {
-            JobImage = Images.LongJob,
+            JobImage = SimulatedImages.LongJob,
             WithWeb = spec => spec with { Task = spec.Task with { Container = spec.Task.Container with { Secrets = secret } } },
         };
         Begin(files);
@@ -227,7 +230,7 @@ public sealed class JobTests : DeploymentTest
             WithWeb = spec => spec with { Annotations = spec.Annotations with { Name = "shop_front" }, Endpoint = port },
         };
         var failed = Release(
-            new StackRelease(Shop.Name, (files with { JobImage = Images.FailingJob }).Specs) { Removed = old, InTheWay = old }
+            new StackRelease(Shop.Name, (files with { JobImage = SimulatedImages.FailingJob }).Specs) { Removed = old, InTheWay = old }
         );
         Assert.Equal(DeploymentOutcome.Failed, failed.Outcome);
         Assert.Null(User.Service("shop_front"));
@@ -263,7 +266,9 @@ public sealed class JobTests : DeploymentTest
             Run(30);
         }
 
-        User.Update(Shop.Migration, spec => Operator.WithImage(spec with { Task = spec.Task with { ForceUpdate = 1 } }, Images.FailingJob));
+        User.Update(Shop.Migration, spec =>
+            Operator.WithImage(spec with { Task = spec.Task with { ForceUpdate = 1 } }, SimulatedImages.FailingJob)
+        );
         User.Update(Shop.Web, spec => Operator.WithImage(spec, "image:2"));
         Run(60);
         AssertImages("image:1", "image:1");

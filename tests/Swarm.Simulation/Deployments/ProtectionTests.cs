@@ -1,4 +1,5 @@
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Simulation.World;
 
@@ -10,7 +11,7 @@ public sealed class ProtectionTests : DeploymentTest
     [Fact]
     public void Protection_that_is_added_meanwhile_stays_also_after_a_restart()
     {
-        var begun = Begin(new Shop(2) { JobImage = Images.LongJob, WithWeb = WithPort });
+        var begun = Begin(new Shop(2) { JobImage = SimulatedImages.LongJob, WithWeb = WithPort });
         Run(1);
         User.Update(Shop.Web, LimitedPort);
         User.Update(Shop.Web, spec => spec with { Task = spec.Task with { ForceUpdate = 1 } });
@@ -23,7 +24,7 @@ public sealed class ProtectionTests : DeploymentTest
     public void Step_fails_if_that_protection_would_not_cover_its_port()
     {
         var onHost = new EndpointSpec { Ports = [new() { TargetPort = 80, PublishMode = PublishMode.Host }] };
-        var begun = Begin(new Shop(2) { JobImage = Images.LongJob, WithWeb = spec => spec with { Endpoint = onHost } });
+        var begun = Begin(new Shop(2) { JobImage = SimulatedImages.LongJob, WithWeb = spec => spec with { Endpoint = onHost } });
         Run(1);
         User.Update(Shop.Web, LimitedPort);
         Assert.Contains("cannot limit port 80", StepOf(End(begun), Shop.Web).Text);
@@ -34,7 +35,7 @@ public sealed class ProtectionTests : DeploymentTest
     public void Users_that_a_waiting_step_names_cannot_be_removed()
     {
         User.CreateSecret("staff", "ann:tea");
-        Begin(new Shop(2) { JobImage = Images.LongJob, WithWeb = PrivateSite });
+        Begin(new Shop(2) { JobImage = SimulatedImages.LongJob, WithWeb = PrivateSite });
         Run(1);
         Assert.Contains("until its update has completed", Assert.Throws<ControlException>(() => User.RemoveSecret("staff")).Message);
     }
@@ -44,7 +45,7 @@ public sealed class ProtectionTests : DeploymentTest
     {
         User.CreateSecret("staff", "ann:tea");
         Release(new Shop(2) { WithWeb = WithPort });
-        User.Update(Shop.Web, spec => PrivateSite(Operator.WithImage(spec, Images.Broken)) with { Endpoint = null });
+        User.Update(Shop.Web, spec => PrivateSite(Operator.WithImage(spec, SimulatedImages.Broken)) with { Endpoint = null });
         Run(60);
         var web = User.Service(Shop.Web);
         Assert.Equal((UpdatePhase.Paused, null), (web.Update!.Phase, web.Spec.Endpoint));
@@ -59,7 +60,7 @@ public sealed class ProtectionTests : DeploymentTest
         Assert.Contains("service shop_b would leave a.test/b open beside a.test/a", refusal.Message);
         Assert.Equal(DeploymentOutcome.Completed, Release(Sites(guarded: 2)).Outcome);
 
-        static Manager.Control.StackRelease Sites(int guarded) => new(Shop.Name, [Site("a", guarded > 0), Site("b", guarded > 1)]);
+        static StackRelease Sites(int guarded) => new(Shop.Name, [Site("a", guarded > 0), Site("b", guarded > 1)]);
 
         static ServiceSpec Site(string name, bool isGuarded)
         {

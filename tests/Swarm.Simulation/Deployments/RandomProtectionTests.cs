@@ -1,5 +1,5 @@
 using Swarm.Manager.Control;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Simulation.Checks;
 using Swarm.Simulation.Mishaps;
@@ -147,7 +147,7 @@ public sealed class RandomProtectionTests : MishapTest
 
     /// <summary>Only an edit that comes with a release leaves a revision with the earlier entrances.</summary>
     private ServiceSpec Edit(ServiceSpec spec) =>
-        Operator.WithImage(EditEntrances(spec), Pick(spec.Task.Container.Image, "image:2", "image:3", Images.Broken));
+        Operator.WithImage(EditEntrances(spec), Pick(spec.Task.Container.Image, "image:2", "image:3", SimulatedImages.Broken));
 
     private ServiceSpec EditEntrances(ServiceSpec spec) =>
         _random.Next(12) switch

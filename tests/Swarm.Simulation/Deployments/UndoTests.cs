@@ -1,6 +1,7 @@
-using Swarm.Manager.Deployments;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Control;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Deployments.Records;
+using Swarm.Manager.History;
 using Swarm.Model;
 using Swarm.Simulation.World;
 
@@ -12,7 +13,7 @@ public sealed class UndoTests : DeploymentTest
     [Fact]
     public void Services_are_rolled_back_together_with_one_alert()
     {
-        var failed = Release(new Shop(2) { WebImage = Images.Unhealthy });
+        var failed = Release(new Shop(2) { WebImage = SimulatedImages.Unhealthy });
         Assert.Equal(DeploymentOutcome.Failed, failed.Outcome);
         Assert.Equal([StepState.RolledBack, StepState.RolledBack], failed.Steps[^2..].Select(step => step.State));
         Run(120);
@@ -23,9 +24,9 @@ public sealed class UndoTests : DeploymentTest
     [Fact]
     public void Service_that_has_only_joined_the_ingress_network_is_rolled_back_once()
     {
-        var specs = new Shop(1) { WebImage = Images.Unhealthy }.Specs;
+        var specs = new Shop(1) { WebImage = SimulatedImages.Unhealthy }.Specs;
         specs[^1] = specs[^1] with { Endpoint = new() { Ports = [new() { PublishedPort = 8080, TargetPort = 80 }] } };
-        Assert.Equal(DeploymentOutcome.Failed, Release(new Manager.Control.StackRelease(Shop.Name, specs)).Outcome);
+        Assert.Equal(DeploymentOutcome.Failed, Release(new StackRelease(Shop.Name, specs)).Outcome);
         Assert.Empty(User.Service(Shop.Worker).Spec.Endpoint?.Ports ?? []);
     }
 
@@ -34,10 +35,7 @@ public sealed class UndoTests : DeploymentTest
     {
         var specs = new Shop(1).Specs;
         Release(
-            new Manager.Control.StackRelease(
-                Shop.Name,
-                [Operator.WithImage(specs[0], Images.Missing) with { Update = RollsBack }, .. specs[1..]]
-            )
+            new StackRelease(Shop.Name, [Operator.WithImage(specs[0], SimulatedImages.Missing) with { Update = RollsBack }, .. specs[1..]])
         );
         Run(30);
         Assert.Null(Begin(new Shop(1)));
@@ -104,8 +102,8 @@ public sealed class UndoTests : DeploymentTest
     }
 
     [Theory]
-    [InlineData(Images.FailingJob, "image")]
-    [InlineData("job", Images.Unhealthy)]
+    [InlineData(SimulatedImages.FailingJob, "image")]
+    [InlineData("job", SimulatedImages.Unhealthy)]
     public void Rollback_after_a_failed_deployment_keeps_the_release_before_it(string job, string web)
     {
         Release(new Shop(2));
@@ -132,7 +130,7 @@ public sealed class UndoTests : DeploymentTest
     {
         for (var version = 2; version < Succession.MaxKept + 4; version++)
         {
-            Release(new Shop(version) { JobImage = Images.FailingJob, Retries = RestartCondition.None });
+            Release(new Shop(version) { JobImage = SimulatedImages.FailingJob, Retries = RestartCondition.None });
         }
 
         Assert.Equal((Succession.MaxKept, 1), (History.Count, History[0].Number));
@@ -143,7 +141,7 @@ public sealed class UndoTests : DeploymentTest
     [Fact]
     public void Removed_stack_ends_its_deployment_and_loses_its_history()
     {
-        var files = new Shop(2) { JobImage = Images.LongJob };
+        var files = new Shop(2) { JobImage = SimulatedImages.LongJob };
         User.Deploy(new(Shop.Name, [.. files.Specs, Shop.Spec("shop_new", "image:2", $"{Shop.Migration}:service_completed_successfully")]));
         Run(5);
         files.Specs.ForEach(spec => User.Remove(spec.Annotations.Name));

@@ -1,4 +1,4 @@
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Simulation.World;
 
@@ -19,7 +19,7 @@ public sealed class BadUpdateTests : MishapTest
                 Update = new() { FailureAction = action },
             }
         );
-        UpdateTo(Images.Missing);
+        UpdateTo(SimulatedImages.Missing);
         Run(60);
         AssertUntouched();
         Assert.Equal(outcome, Status.State);
@@ -105,7 +105,7 @@ public sealed class BadUpdateTests : MishapTest
         UpdateTo(Next);
         Run(40);
         Assert.Equal(UpdateState.Completed, Status.State);
-        Assert.Equal([Images.Slow, Images.Slow, Next], Serving.Select(task => task.Spec.Container.Image));
+        Assert.Equal([SimulatedImages.Slow, SimulatedImages.Slow, Next], Serving.Select(task => task.Spec.Container.Image));
         Heal(Workers[0]);
         User.Set(Workers[1], NodeAvailability.Active);
         Run(60);
@@ -126,9 +126,9 @@ public sealed class BadUpdateTests : MishapTest
     {
         var task = Web.Task with { Restart = new() { Condition = RestartCondition.None } };
         Deploy(Web with { Replicas = 4, Task = task, Update = RollsBack with { MaxFailureRatio = 0.5 } });
-        UpdateTo(Images.Broken);
+        UpdateTo(SimulatedImages.Broken);
         Run(90);
-        AssertServing(4, Images.Slow);
+        AssertServing(4, SimulatedImages.Slow);
         Assert.Equal((UpdateState.RollbackCompleted, 1), (Status.State, FewestServing));
     }
 
@@ -141,7 +141,7 @@ public sealed class BadUpdateTests : MishapTest
                 Update = OneByOne with { Order = UpdateOrder.StartFirst, FailureAction = FailureAction.Continue },
             }
         );
-        UpdateTo(Images.Broken);
+        UpdateTo(SimulatedImages.Broken);
         Run(120);
         AssertUntouched();
         Assert.Equal((UpdateState.Paused, UpdateCause.Deadline), (Status.State, Service.Update!.Cause));
@@ -152,7 +152,7 @@ public sealed class BadUpdateTests : MishapTest
     public void A_version_that_crashes_soon_after_its_start_takes_only_the_first_slot()
     {
         Deploy(Web);
-        UpdateTo(Images.Crashing);
+        UpdateTo(SimulatedImages.Crashing);
         Run(60);
         Assert.Equal((UpdateState.Paused, 5), (Status.State, FewestServing));
     }
@@ -172,7 +172,7 @@ public sealed class BadUpdateTests : MishapTest
     }
 
     [Theory]
-    [InlineData(Images.Missing, "node.id!=node0")]
+    [InlineData(SimulatedImages.Missing, "node.id!=node0")]
     [InlineData(Next, "node.id==typo")]
     public void Slots_keep_their_spec_while_an_update_is_paused_or_stuck(string image, string constraint)
     {
@@ -181,11 +181,11 @@ public sealed class BadUpdateTests : MishapTest
         Run(20);
         Serving.ForEach(Crash);
         Run(30);
-        AssertServing(6, Images.Slow);
+        AssertServing(6, SimulatedImages.Slow);
         Begin(Outage.Power, Workers[0]);
         User.Set(Workers[1], NodeAvailability.Drain);
         Run(90);
-        AssertServing(6, Images.Slow);
+        AssertServing(6, SimulatedImages.Slow);
         Assert.Equal(Workers[2], Home);
     }
 
@@ -193,14 +193,14 @@ public sealed class BadUpdateTests : MishapTest
     public void Scaling_neither_resumes_a_paused_update_nor_takes_its_way_back()
     {
         Deploy(Web with { Replicas = 3 });
-        UpdateTo(Images.Broken);
+        UpdateTo(SimulatedImages.Broken);
         Run(20);
         Update(spec => spec with { Replicas = 5 });
         Run(30);
-        AssertServing(4, Images.Slow);
+        AssertServing(4, SimulatedImages.Slow);
         RollBack();
         Run(40);
-        AssertServing(5, Images.Slow);
+        AssertServing(5, SimulatedImages.Slow);
         Assert.Equal(2, FewestServing);
     }
 
@@ -208,11 +208,11 @@ public sealed class BadUpdateTests : MishapTest
     public void A_rollback_after_two_bad_versions_returns_to_the_one_that_ran()
     {
         Deploy(Web);
-        UpdateTo(Images.Broken);
+        UpdateTo(SimulatedImages.Broken);
         Run(20);
-        Update(spec => Operator.WithImage(spec, Images.Unhealthy) with { Update = RollsBack });
+        Update(spec => Operator.WithImage(spec, SimulatedImages.Unhealthy) with { Update = RollsBack });
         Run(60);
-        AssertServing(6, Images.Slow);
+        AssertServing(6, SimulatedImages.Slow);
         Assert.Equal((UpdateState.RollbackCompleted, 5), (Status.State, FewestServing));
     }
 
@@ -254,7 +254,7 @@ public sealed class BadUpdateTests : MishapTest
         World.Call(() => World.Write(new Store.StoreTransaction().Create(network)));
         Deploy(Web with { Task = Web.Task with { Networks = [new() { Target = "back" }] }, Endpoint = Publishing(80) });
         var before = Service.Endpoint;
-        Update(_ => Operator.WithImage(Web, Images.Crashing) with { Endpoint = Publishing(81) });
+        Update(_ => Operator.WithImage(Web, SimulatedImages.Crashing) with { Endpoint = Publishing(81) });
         Run(30);
         Assert.True(Codec.AreEqual(before, Service.Endpoint));
         Assert.Equal("web", Home.Networks.Tables["back"].Services[Service.Id].Names.Single());
@@ -270,13 +270,13 @@ public sealed class BadUpdateTests : MishapTest
     public void The_old_version_fails_over_while_the_new_one_does_not_become_healthy()
     {
         Deploy(Web with { Replicas = 1, Update = OneByOne with { Order = UpdateOrder.StartFirst } });
-        UpdateTo(Images.Hanging);
+        UpdateTo(SimulatedImages.Hanging);
         Run(20);
         Begin(Outage.Power, Home);
         Run(30);
         Crash(Assert.Single(Serving));
         Run(30);
-        AssertServing(1, Images.Slow);
+        AssertServing(1, SimulatedImages.Slow);
     }
 
     [Fact]
@@ -288,28 +288,28 @@ public sealed class BadUpdateTests : MishapTest
         Run(60);
         User.Set(Workers[0], NodeAvailability.Active);
         Run(30);
-        AssertServing(1, Images.Slow);
+        AssertServing(1, SimulatedImages.Slow);
     }
 
     [Fact]
     public void Scaling_a_paused_update_uses_the_previous_spec_even_if_no_task_has_it()
     {
         Deploy(Web with { Replicas = 1 });
-        UpdateTo(Images.Broken);
+        UpdateTo(SimulatedImages.Broken);
         Run(20);
         Update(spec => spec with { Replicas = 3 });
         Run(30);
-        AssertServing(2, Images.Slow);
+        AssertServing(2, SimulatedImages.Slow);
     }
 
     [Fact]
     public void A_spec_whose_failures_were_tolerated_does_not_become_the_target_of_a_rollback()
     {
         Deploy(Web with { Replicas = 1, Update = OneByOne with { FailureAction = FailureAction.Continue } });
-        UpdateTo(Images.Missing);
+        UpdateTo(SimulatedImages.Missing);
         Run(20);
         Update(spec => spec with { Replicas = 2 });
-        Assert.Equal(Images.Slow, Service.PreviousSpec!.Task.Container.Image);
+        Assert.Equal(SimulatedImages.Slow, Service.PreviousSpec!.Task.Container.Image);
     }
 
     [Fact]
@@ -327,7 +327,7 @@ public sealed class BadUpdateTests : MishapTest
     public void Scaling_does_not_renew_the_attempts_of_the_restart_policy()
     {
         var spec = Web with { Replicas = 1, Task = Web.Task with { Restart = new() { MaxAttempts = 2 } } };
-        User.Create(Operator.WithImage(spec, Images.Unhealthy));
+        User.Create(Operator.WithImage(spec, SimulatedImages.Unhealthy));
         Run(15);
         Update(current => current with { Replicas = 2 });
         Run(120);

@@ -1,4 +1,4 @@
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Simulation.World;
 
@@ -45,7 +45,7 @@ public sealed class CanaryTests : MishapTest
         AssertHolds(canaries: 1, others: 4);
         RollBack();
         Run(40);
-        AssertServing(5, Images.Slow);
+        AssertServing(5, SimulatedImages.Slow);
     }
 
     [Theory]
@@ -75,7 +75,7 @@ public sealed class CanaryTests : MishapTest
         Hold(Three);
         Update(spec => Operator.WithImage(spec, Third) with { Replicas = 4 });
         Run(60);
-        Assert.Equal((3, 0, 1), (CountOf(Images.Slow), CountOf(Next), CountOf(Third)));
+        Assert.Equal((3, 0, 1), (CountOf(SimulatedImages.Slow), CountOf(Next), CountOf(Third)));
     }
 
     [Theory]
@@ -94,9 +94,9 @@ public sealed class CanaryTests : MishapTest
     public void Deploying_the_earlier_file_removes_the_canary()
     {
         Hold(Three);
-        UpdateTo(Images.Slow);
+        UpdateTo(SimulatedImages.Slow);
         Run(40);
-        AssertServing(3, Images.Slow);
+        AssertServing(3, SimulatedImages.Slow);
         Assert.Equal(UpdateState.Completed, Status.State);
     }
 
@@ -163,7 +163,7 @@ public sealed class CanaryTests : MishapTest
         Run(1);
         Scale(4);
         Run(40);
-        AssertServing(4, Images.Slow);
+        AssertServing(4, SimulatedImages.Slow);
         Assert.Equal(UpdateState.RollbackCompleted, Status.State);
     }
 
@@ -199,14 +199,14 @@ public sealed class CanaryTests : MishapTest
         Hold(Three);
         User.Promote(Name);
         Run(60);
-        UpdateTo(Images.Slow);
+        UpdateTo(SimulatedImages.Slow);
         Run(60);
-        AssertServing(3, Images.Slow);
+        AssertServing(3, SimulatedImages.Slow);
         RollBack();
         Run(60);
-        UpdateTo(Images.Slow);
+        UpdateTo(SimulatedImages.Slow);
         Run(60);
-        Assert.Equal((UpdatePhase.Holding, 1), (Service.Update!.Phase, CountOf(Images.Slow)));
+        Assert.Equal((UpdatePhase.Holding, 1), (Service.Update!.Phase, CountOf(SimulatedImages.Slow)));
     }
 
     [Fact]
@@ -217,9 +217,9 @@ public sealed class CanaryTests : MishapTest
         {
             User.Promote(Name);
             Run(60);
-            UpdateTo(Images.Slow);
+            UpdateTo(SimulatedImages.Slow);
             Run(60);
-            AssertServing(3, Images.Slow);
+            AssertServing(3, SimulatedImages.Slow);
             UpdateTo(Next);
             Run(60);
             AssertHolds(canaries: 1, others: 2);
@@ -235,5 +235,5 @@ public sealed class CanaryTests : MishapTest
     }
 
     private void AssertHolds(int canaries, int others) =>
-        Assert.Equal((UpdatePhase.Holding, canaries, others), (Service.Update!.Phase, CountOf(Next), CountOf(Images.Slow)));
+        Assert.Equal((UpdatePhase.Holding, canaries, others), (Service.Update!.Phase, CountOf(Next), CountOf(SimulatedImages.Slow)));
 }

@@ -14,7 +14,7 @@ public sealed class CrashingVersionTests : MishapTest
     public void Repeating_a_bad_update_takes_no_further_slot(RestartCondition restart, ulong force)
     {
         Deploy(Web with { Replicas = 2, Task = Web.Task with { Restart = Web.Task.Restart with { Condition = restart } } });
-        UpdateTo(Images.Crashing);
+        UpdateTo(SimulatedImages.Crashing);
 
         // Each repetition meets the crashing task in another phase.
         for (var seconds = 90; seconds < 105; seconds++)
@@ -29,7 +29,7 @@ public sealed class CrashingVersionTests : MishapTest
         Update(spec => spec);
         RollBack();
         Run(60);
-        AssertServing(2, Images.Slow);
+        AssertServing(2, SimulatedImages.Slow);
     }
 
     [Fact]
@@ -38,14 +38,14 @@ public sealed class CrashingVersionTests : MishapTest
         Deploy(Web with { Replicas = 1 });
         for (var attempt = 0; attempt < 3; attempt++)
         {
-            UpdateTo(Images.Crashing);
+            UpdateTo(SimulatedImages.Crashing);
             Run(90);
             Assert.Equal(UpdateState.Paused, Status.State);
         }
 
         RollBack();
         Run(30);
-        AssertServing(1, Images.Slow);
+        AssertServing(1, SimulatedImages.Slow);
     }
 
     [Theory]
@@ -54,11 +54,11 @@ public sealed class CrashingVersionTests : MishapTest
     public void A_second_bad_version_before_the_first_has_failed_keeps_the_way_back(int seconds)
     {
         Deploy(Web with { Replicas = 2, Update = OneByOne with { FailureAction = FailureAction.Rollback } });
-        UpdateTo(Images.Crashing);
+        UpdateTo(SimulatedImages.Crashing);
         Run(seconds);
-        UpdateTo(Images.Crashing + ":2");
+        UpdateTo(SimulatedImages.Crashing + ":2");
         Run(60);
-        AssertServing(2, Images.Slow);
+        AssertServing(2, SimulatedImages.Slow);
         Assert.Equal(1, FewestServing);
     }
 
@@ -66,7 +66,7 @@ public sealed class CrashingVersionTests : MishapTest
     public void Repeating_a_version_that_crashes_after_its_update_keeps_the_way_back()
     {
         Deploy(Web with { Replicas = 1 });
-        UpdateTo(Images.Slow + ":2");
+        UpdateTo(SimulatedImages.Slow + ":2");
         Run(30);
         Serving.ForEach(Crash);
         for (var attempt = 0; attempt < 2; attempt++)
@@ -77,7 +77,7 @@ public sealed class CrashingVersionTests : MishapTest
 
         RollBack();
         Run(30);
-        AssertServing(1, Images.Slow);
+        AssertServing(1, SimulatedImages.Slow);
     }
 
     [Theory]
@@ -87,7 +87,7 @@ public sealed class CrashingVersionTests : MishapTest
     public void An_update_waits_for_a_silent_node_that_has_its_first_task(ServiceMode mode, UpdateOrder order)
     {
         Deploy(Web with { Mode = mode, Replicas = 3, Update = OneByOne with { Order = order } });
-        UpdateTo(Images.Crashing);
+        UpdateTo(SimulatedImages.Crashing);
         World.Run(TimeSpan.FromSeconds(30), () => Serving.Exists(task => !Originals.Contains(task.Id)));
         var first = Workers.Single(machine => machine.Executor.Serving.Any(task => !Originals.Contains(task.Id)));
         Run(1);

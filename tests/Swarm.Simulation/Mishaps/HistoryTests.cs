@@ -1,4 +1,4 @@
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Simulation.World;
 using Swarm.Store;
@@ -12,12 +12,12 @@ public sealed class HistoryTests : MishapTest
     public void Each_change_of_the_tasks_is_a_revision_with_its_outcome()
     {
         Deploy(Web with { Replicas = 1, Update = RollsBack });
-        UpdateTo(Images.Broken);
+        UpdateTo(SimulatedImages.Broken);
         Run(40);
         Scale(2);
         Update(spec => User.WithSecret(Operator.WithImage(spec, Next), "key"));
         Run(60);
-        UpdateTo(Images.Hanging);
+        UpdateTo(SimulatedImages.Hanging);
         Run(10);
         Assert.Equal(
             ["1 Stable ", "2 Failed image", "3 Stable image secrets", "4 OnTrial image"],
@@ -29,7 +29,7 @@ public sealed class HistoryTests : MishapTest
     [Fact]
     public void A_first_revision_fails_without_an_update_and_recovers()
     {
-        BreakStarts(Images.Slow);
+        BreakStarts(SimulatedImages.Slow);
         User.Create(Web with { Replicas = 1 });
         Run(20);
         BreakStarts();
@@ -45,7 +45,7 @@ public sealed class HistoryTests : MishapTest
         Deploy(Web with { Replicas = 1 });
         for (var release = 0; release < 12; release++)
         {
-            UpdateTo($"{Images.Missing}:{release}");
+            UpdateTo($"{SimulatedImages.Missing}:{release}");
             Run(4);
         }
 
@@ -73,7 +73,7 @@ public sealed class HistoryTests : MishapTest
         Scale(2);
         User.RollBack(Name, 1);
         Run(60);
-        AssertServing(2, Images.Slow);
+        AssertServing(2, SimulatedImages.Slow);
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public sealed class HistoryTests : MishapTest
         Deploy(Web with { Replicas = 3 });
         UpdateTo(Next);
         Run(60);
-        BreakStarts(Images.Slow);
+        BreakStarts(SimulatedImages.Slow);
         RollBack();
         Run(30);
         Scale(4);
@@ -124,11 +124,11 @@ public sealed class HistoryTests : MishapTest
         Run(10);
         AssertUntouched();
         Assert.Equal((2, RevisionState.Stable), (Tasks.Single().Revision, Service.History.StateOf(2)));
-        UpdateTo(Images.Missing);
+        UpdateTo(SimulatedImages.Missing);
         Run(10);
         Begin(Outage.Power, Home);
         Run(30);
-        AssertServing(1, Images.Slow);
+        AssertServing(1, SimulatedImages.Slow);
     }
 
     [Fact]
@@ -148,7 +148,7 @@ public sealed class HistoryTests : MishapTest
     public void A_paused_service_of_an_older_manager_gets_its_revisions_without_a_restart()
     {
         Deploy(Web with { Replicas = 2 });
-        UpdateTo(Images.Missing);
+        UpdateTo(SimulatedImages.Missing);
         Run(20);
         var message = Status.Message;
         var older = new StoreTransaction().Update(Service with { History = new(), Update = null });
@@ -190,7 +190,7 @@ public sealed class HistoryTests : MishapTest
     public void A_stable_revision_stays_stable_while_its_tasks_fail()
     {
         Deploy(Web with { Replicas = 1 });
-        BreakStarts(Images.Slow);
+        BreakStarts(SimulatedImages.Slow);
         Serving.ForEach(Crash);
         Run(30);
         Assert.Equal(RevisionState.Stable, Service.History.StateOf(1));

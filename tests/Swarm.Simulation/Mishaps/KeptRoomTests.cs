@@ -102,7 +102,7 @@ public sealed class KeptRoomTests : RoomTest
         OpenNodes(1);
         Create(Spec("web", 1, 60), On(First, Spec("rival", 1, 70)));
         First.Executor.PullSeconds = 20;
-        UpdateTo(Images.Missing);
+        UpdateTo(SimulatedImages.Missing);
         Run(2);
         Crash(Assert.Single(Serving));
         Run(90);

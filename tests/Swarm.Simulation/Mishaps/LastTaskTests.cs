@@ -9,14 +9,14 @@ public sealed class LastTaskTests : MishapTest
     private Machine HomeOfOriginal => Workers.Single(machine => machine.Executor.Serving.Any(task => Originals.Contains(task.Id)));
 
     [Theory]
-    [InlineData(Images.Broken)]
-    [InlineData(Images.Crashing)]
+    [InlineData(SimulatedImages.Broken)]
+    [InlineData(SimulatedImages.Crashing)]
     public void A_drain_starts_its_replacement_first(string image)
     {
         Fail(Web, image);
         var home = HomeOfOriginal;
         User.Set(home, NodeAvailability.Drain);
-        Assert.False(World.Run(TimeSpan.FromSeconds(60), () => CountOf(Images.Slow) == 0));
+        Assert.False(World.Run(TimeSpan.FromSeconds(60), () => CountOf(SimulatedImages.Slow) == 0));
         Assert.Empty(home.Executor.Running);
     }
 
@@ -50,7 +50,7 @@ public sealed class LastTaskTests : MishapTest
         };
         var declared = Web.Annotations with { Labels = Web.Annotations.Labels.Add(VolumeLabel.Name, "shared") };
         var task = Web.Task with { Container = Web.Task.Container with { Mounts = [shared] } };
-        Fail(Web with { Annotations = declared, Task = task }, Images.Broken);
+        Fail(Web with { Annotations = declared, Task = task }, SimulatedImages.Broken);
         var home = HomeOfOriginal;
         User.Set(home, NodeAvailability.Drain);
         Run(280);
@@ -65,7 +65,7 @@ public sealed class LastTaskTests : MishapTest
     public void An_update_that_continues_after_failures_leaves_it_running(ServiceMode mode)
     {
         Deploy(Web with { Mode = mode, Replicas = 2, Update = OneByOne with { FailureAction = FailureAction.Continue } });
-        UpdateTo(Images.Broken);
+        UpdateTo(SimulatedImages.Broken);
         Run(120);
         Assert.Equal(1, FewestServing);
     }
@@ -111,12 +111,12 @@ public sealed class LastTaskTests : MishapTest
     {
         User.Create(Web with { Replicas = 2, Update = OneByOne with { Monitor = TimeSpan.FromMinutes(5) } });
         Run(15);
-        UpdateTo(Images.Crashing);
+        UpdateTo(SimulatedImages.Crashing);
         Run(20);
         Assert.True(World.Run(TimeSpan.FromSeconds(20), () => Tasks.Count(task => task.Status.State == TaskState.Running) == 2));
         Scale(1);
         Run(20);
-        AssertServing(1, Images.Slow);
+        AssertServing(1, SimulatedImages.Slow);
     }
 
     private void Fail(ServiceSpec spec, string image)

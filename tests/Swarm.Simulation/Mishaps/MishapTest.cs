@@ -7,8 +7,8 @@ namespace Swarm.Simulation.Mishaps;
 public abstract class MishapTest
 {
     private protected const string Name = "web";
-    private protected const string Next = Images.Slow + ":2";
-    private protected const string Third = Images.Slow + ":3";
+    private protected const string Next = SimulatedImages.Slow + ":2";
+    private protected const string Third = SimulatedImages.Slow + ":3";
 
     /// <param name="receivers">With them, the leader also reports conditions and sends alerts.</param>
     private protected MishapTest(ScriptedReceivers? receivers = null)
@@ -26,7 +26,7 @@ public abstract class MishapTest
                     Annotations = new() { Name = Name },
                     Replicas = 6,
                 },
-                Images.Slow
+                SimulatedImages.Slow
             ),
             "node.id!=node0"
         );

@@ -1,4 +1,4 @@
-using Swarm.Manager.Checkups;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Rpc.Work;
 using Swarm.Simulation.World;
 using static Swarm.Simulation.World.RoomWorkload;

@@ -57,7 +57,7 @@ public sealed class ReturningNodeTests : MishapTest
         Deploy(Web with { Replicas = 1 });
         Home.Link.ReportLag = TimeSpan.FromSeconds(3);
         Interrupt(Outage.Power, 6, Home);
-        AssertServing(1, Images.Slow);
+        AssertServing(1, SimulatedImages.Slow);
         Assert.Equal(2, Starts);
     }
 
@@ -65,7 +65,7 @@ public sealed class ReturningNodeTests : MishapTest
     public void A_task_that_waits_for_its_restart_keeps_its_due_time_on_another_node()
     {
         var task = Web.Task with { Restart = new() { Delay = TimeSpan.FromMinutes(3) } };
-        User.Create(Operator.WithImage(Web with { Replicas = 1, Task = task }, Images.Brief));
+        User.Create(Operator.WithImage(Web with { Replicas = 1, Task = task }, SimulatedImages.Brief));
         Run(20);
         for (var round = 0; round < 3; round++)
         {

@@ -1,4 +1,4 @@
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Simulation.World;
 using Swarm.Store;
@@ -23,7 +23,7 @@ public sealed class RollbackTests : MishapTest
         Assert.Equal([8099], Ports);
         Crash(Serving.Single(task => task.Revision == 2));
         Run(60);
-        AssertServing(2, Images.Slow);
+        AssertServing(2, SimulatedImages.Slow);
         Assert.Equal(("a.test,b.test", null, "later"), (Label(SiteLabels.Name), Label("team"), Label("tier")));
         Assert.Equal([8099], Ports);
     }
@@ -39,7 +39,7 @@ public sealed class RollbackTests : MishapTest
         Run(30);
         User.RollBack(Name, 1);
         Run(30);
-        AssertServing(1, Images.Slow);
+        AssertServing(1, SimulatedImages.Slow);
         Assert.Equal(("a.test", "8080", "@yearly"), (Label(SiteLabels.Name), Label(SiteLabels.Port), Label("swarm.cron")));
     }
 
@@ -54,7 +54,7 @@ public sealed class RollbackTests : MishapTest
         var older = Service.History with { Revisions = [.. Service.History.Revisions.Select(one => one with { FollowsSettings = false })] };
         World.Call(() => World.Write(new StoreTransaction().Update(Service with { History = older })));
         User.RollBack(Name, 1);
-        Assert.Equal((Images.Slow, "a"), (Service.Spec.Task.Container.Image, Label("team")));
+        Assert.Equal((SimulatedImages.Slow, "a"), (Service.Spec.Task.Container.Image, Label("team")));
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class RollbackTests : MishapTest
         Run(60);
         RollBack();
         Run(60);
-        AssertServing(2, Images.Slow);
+        AssertServing(2, SimulatedImages.Slow);
         Assert.Equal([false, true, true], Service.History.Revisions.Select(revision => revision.IsRejected));
     }
 
@@ -82,7 +82,7 @@ public sealed class RollbackTests : MishapTest
         }
 
         var serving = Serving.ConvertAll(task => task.Id);
-        UpdateTo(Images.Missing);
+        UpdateTo(SimulatedImages.Missing);
         Run(60);
         Assert.Equal(serving, Serving.Select(task => task.Id));
         Assert.Equal((1, UpdateState.RollbackCompleted), (Service.History.Current, Status.State));
@@ -98,7 +98,7 @@ public sealed class RollbackTests : MishapTest
         var restarted = Serving.Single().Id;
         RollBack();
         Run(60);
-        AssertServing(2, Images.Slow);
+        AssertServing(2, SimulatedImages.Slow);
         Assert.Contains(Serving, task => task.Id == restarted);
     }
 
@@ -116,7 +116,7 @@ public sealed class RollbackTests : MishapTest
         Assert.Equal(UpdateState.RollbackCompleted, Status.State);
         RollBack();
         Run(60);
-        AssertServing(2, Images.Slow);
+        AssertServing(2, SimulatedImages.Slow);
     }
 
     [Theory]
@@ -125,13 +125,13 @@ public sealed class RollbackTests : MishapTest
     public void Scaling_leaves_an_automatic_rollback_what_it_is(int seconds)
     {
         Deploy(Site);
-        UpdateTo(Images.Crashing);
+        UpdateTo(SimulatedImages.Crashing);
         Assert.True(World.Run(TimeSpan.FromMinutes(1), () => Service.UpdateStatus?.State == UpdateState.RollbackStarted));
         Run(seconds);
         Assert.Contains("rollback --to N web", Assert.Throws<ControlException>(RollBack).Message);
         Scale(3);
         Run(60);
-        AssertServing(3, Images.Slow);
+        AssertServing(3, SimulatedImages.Slow);
         Assert.StartsWith("rollback completed: update rolled back due to", Status.Message);
     }
 
@@ -139,7 +139,7 @@ public sealed class RollbackTests : MishapTest
     public void A_correction_does_not_wait_for_the_next_attempt_to_pull_a_missing_image()
     {
         Deploy(Site with { Update = OneByOne });
-        Update(spec => Operator.WithImage(spec, Images.Missing) with { Replicas = 3 });
+        Update(spec => Operator.WithImage(spec, SimulatedImages.Missing) with { Replicas = 3 });
         Run(200);
         UpdateTo(Next);
         Run(60);
@@ -154,7 +154,7 @@ public sealed class RollbackTests : MishapTest
         Run(30);
         RollBack();
         Run(30);
-        AssertServing(1, Images.Slow);
+        AssertServing(1, SimulatedImages.Slow);
         Assert.Equal(1, FewestServing);
     }
 
@@ -188,14 +188,14 @@ public sealed class RollbackTests : MishapTest
         Run(5);
         Crash(Serving.Single());
         Run(30);
-        AssertServing(1, Images.Slow);
+        AssertServing(1, SimulatedImages.Slow);
     }
 
     [Fact]
     public void A_later_order_of_rollbacks_stays_although_it_equals_the_default()
     {
         Deploy(Site with { Update = OneByOne with { Order = UpdateOrder.StartFirst } });
-        UpdateTo(Images.Hanging);
+        UpdateTo(SimulatedImages.Hanging);
         Run(5);
         Update(spec => spec with { Rollback = OneByOne });
         RollBack();

@@ -193,7 +193,7 @@ public sealed class SilenceTests : MishapTest
     [Fact]
     public void A_restart_of_the_daemon_does_not_make_a_task_run_that_has_never_been_healthy()
     {
-        User.Create(Operator.WithImage(Web, Images.Hanging));
+        User.Create(Operator.WithImage(Web, SimulatedImages.Hanging));
         Run(10);
         Interrupt(Outage.Daemon, 1, Workers);
         Assert.Equal(Enumerable.Repeat(TaskState.Starting, 6), Tasks.Select(task => task.Status.State));

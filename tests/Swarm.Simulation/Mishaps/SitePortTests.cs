@@ -27,12 +27,12 @@ public sealed class SitePortTests : MishapTest
     public void The_rollback_of_an_unfinished_update_has_the_port_of_its_release()
     {
         Deploy(AsSite(One, "8000"));
-        Update(spec => AsSite(Operator.WithImage(spec, Images.Hanging), "8080"));
+        Update(spec => AsSite(Operator.WithImage(spec, SimulatedImages.Hanging), "8080"));
         Run(5);
         Update(WithoutSite);
         Update(spec => AsSite(spec, "8080"));
         RollBack();
-        Assert.Equal((Images.Slow, "8000"), (Service.Spec.Task.Container.Image, Port));
+        Assert.Equal((SimulatedImages.Slow, "8000"), (Service.Spec.Task.Container.Image, Port));
     }
 
     [Theory]

@@ -56,20 +56,20 @@ public sealed class SlotRevisionTests : MishapTest
     {
         Deploy(Web with { Replicas = 3 });
         Update(spec => spec with { Task = spec.Task with { Reservations = new() { MemoryBytes = 900L << 30 } } });
-        BreakStarts(Images.Slow);
+        BreakStarts(SimulatedImages.Slow);
         Serving.ForEach(Crash);
         Run(15);
         BreakStarts();
         Scale(4);
         Run(30);
-        AssertServing(4, Images.Slow);
+        AssertServing(4, SimulatedImages.Slow);
     }
 
     [Fact]
     public void An_update_repairs_a_slot_whose_image_died_with_its_node()
     {
         Deploy(Web with { Replicas = 1 });
-        BreakPulls(Images.Slow);
+        BreakPulls(SimulatedImages.Slow);
         Begin(Outage.Power, Home);
         Run(25);
         UpdateTo(Next);
@@ -91,7 +91,7 @@ public sealed class SlotRevisionTests : MishapTest
                 Update = OneByOne with { Order = order },
             }
         );
-        BreakStarts(Images.Slow);
+        BreakStarts(SimulatedImages.Slow);
         Serving.ForEach(Crash);
         Run(5);
         UpdateTo(Next);
@@ -107,7 +107,7 @@ public sealed class SlotRevisionTests : MishapTest
         Run(150);
         Crash(Serving.Single(task => Originals.Contains(task.Id)));
         Run(30);
-        Assert.Equal((1, 2), (CountOf(Images.Slow), CountOf(Next)));
+        Assert.Equal((1, 2), (CountOf(SimulatedImages.Slow), CountOf(Next)));
     }
 
     [Fact]
@@ -119,27 +119,27 @@ public sealed class SlotRevisionTests : MishapTest
         Update(spec => spec with { Update = OneByOne });
         RollBack();
         Run(30);
-        AssertServing(1, Images.Slow);
+        AssertServing(1, SimulatedImages.Slow);
     }
 
     [Fact]
     public void A_second_rollback_does_not_return_to_a_version_that_never_worked()
     {
         Deploy(Web with { Replicas = 1 });
-        UpdateTo(Images.Broken);
+        UpdateTo(SimulatedImages.Broken);
         Run(20);
         RollBack();
         Run(30);
         RollBack();
         Run(30);
-        AssertServing(1, Images.Slow);
+        AssertServing(1, SimulatedImages.Slow);
     }
 
     [Fact]
     public void Scaling_down_a_paused_update_keeps_the_stable_task()
     {
         Deploy(Web with { Replicas = 2 });
-        UpdateTo(Images.Crashing);
+        UpdateTo(SimulatedImages.Crashing);
         Run(20);
         Assert.True(World.Run(TimeSpan.FromSeconds(20), () => Tasks.Count(task => task.Status.State == TaskState.Running) == 2));
         Scale(1);
@@ -169,7 +169,7 @@ public sealed class SlotRevisionTests : MishapTest
         BreakStarts();
         Run(60);
         Interrupt(Outage.Cut, 6, Workers[1..]);
-        Assert.Equal((UpdateState.Paused, 2), (Status.State, CountOf(Images.Slow)));
+        Assert.Equal((UpdateState.Paused, 2), (Status.State, CountOf(SimulatedImages.Slow)));
     }
 
     [Fact]
@@ -179,7 +179,7 @@ public sealed class SlotRevisionTests : MishapTest
         Workers.ForEach(machine => machine.Executor.PullSeconds = 5);
         UpdateTo(Next);
         Run(2);
-        BreakStarts(Images.Slow);
+        BreakStarts(SimulatedImages.Slow);
         Crash(Serving.Single(task => task.Slot == 3));
         Run(90);
         AssertServing(3, Next);
@@ -204,13 +204,13 @@ public sealed class SlotRevisionTests : MishapTest
         Deploy(Web with { Replicas = 1, Update = RollsBack });
         UpdateTo(Next);
         Run(30);
-        BreakPulls(Images.Slow);
+        BreakPulls(SimulatedImages.Slow);
         RollBack();
         Run(20);
         BreakPulls();
-        UpdateTo(Images.Broken);
+        UpdateTo(SimulatedImages.Broken);
         Run(40);
-        AssertServing(1, Images.Slow);
+        AssertServing(1, SimulatedImages.Slow);
     }
 
     [Fact]
@@ -221,8 +221,8 @@ public sealed class SlotRevisionTests : MishapTest
         Run(30);
         RollBack();
         Run(30);
-        UpdateTo(Images.Broken);
+        UpdateTo(SimulatedImages.Broken);
         Run(30);
-        AssertServing(1, Images.Slow);
+        AssertServing(1, SimulatedImages.Slow);
     }
 }

@@ -24,9 +24,9 @@ public sealed class UpdateEndTests : MishapTest
     public void A_program_that_always_ends_is_updated_on_all_nodes()
     {
         var task = Web.Task with { Restart = new() { Delay = TimeSpan.FromSeconds(10) } };
-        User.Create(Operator.WithImage(Web with { Mode = ServiceMode.Global, Task = task }, Images.Brief));
+        User.Create(Operator.WithImage(Web with { Mode = ServiceMode.Global, Task = task }, SimulatedImages.Brief));
         Run(30);
-        UpdateTo(Images.Brief + ":2");
+        UpdateTo(SimulatedImages.Brief + ":2");
         Run(90);
         Assert.Equal("update completed", Status.Message);
         Assert.All(Tasks.Where(one => one.DesiredState <= TaskState.Running), one => Assert.EndsWith(":2", one.Spec.Container.Image));
@@ -36,7 +36,7 @@ public sealed class UpdateEndTests : MishapTest
     public void A_server_that_ends_with_status_0_fails_its_update()
     {
         Deploy(Web);
-        UpdateTo(Images.Brief);
+        UpdateTo(SimulatedImages.Brief);
         Run(90);
         Assert.Equal((UpdateState.Paused, 5), (Status.State, FewestServing));
     }
@@ -54,9 +54,9 @@ public sealed class UpdateEndTests : MishapTest
                 Update = RollsBack with { Delay = TimeSpan.FromSeconds(delay), Monitor = TimeSpan.FromSeconds(monitor) },
             }
         );
-        UpdateTo(Images.Leaking);
+        UpdateTo(SimulatedImages.Leaking);
         Run(90);
-        AssertServing(replicas, Images.Slow);
+        AssertServing(replicas, SimulatedImages.Slow);
         Assert.Equal(replicas - 1, Serving.Count(task => Originals.Contains(task.Id)));
     }
 
@@ -64,9 +64,9 @@ public sealed class UpdateEndTests : MishapTest
     public void A_task_that_keeps_crashing_after_its_watch_fails_the_update()
     {
         Deploy(Web with { Update = RollsBack with { Delay = TimeSpan.FromSeconds(8) } });
-        UpdateTo(Images.Leaking);
+        UpdateTo(SimulatedImages.Leaking);
         Run(150);
-        AssertServing(6, Images.Slow);
+        AssertServing(6, SimulatedImages.Slow);
     }
 
     [Theory]
@@ -78,8 +78,8 @@ public sealed class UpdateEndTests : MishapTest
         (Workers[0].Executor.PullSeconds, Workers[0].Executor.StopTime) = (pull, TimeSpan.FromSeconds(stop));
         Update(spec => Operator.WithImage(spec, Next) with { Replicas = 9 });
         Run(20);
-        Assert.Equal(pull > 0 ? 6 : 2, CountOf(Images.Slow));
-        Assert.False(World.Run(TimeSpan.FromSeconds(60), () => CountOf(Next) > 0 && CountOf(Images.Slow) > 0));
+        Assert.Equal(pull > 0 ? 6 : 2, CountOf(SimulatedImages.Slow));
+        Assert.False(World.Run(TimeSpan.FromSeconds(60), () => CountOf(Next) > 0 && CountOf(SimulatedImages.Slow) > 0));
         AssertServing(9, Next);
     }
 
@@ -164,12 +164,19 @@ public sealed class UpdateEndTests : MishapTest
     public void A_program_that_always_ends_is_updated_after_a_bad_version_and_with_a_long_delay()
     {
         User.Create(
-            Operator.WithImage(Web with { Replicas = 2, Update = OneByOne with { Delay = TimeSpan.FromSeconds(20) } }, Images.Brief)
+            Operator.WithImage(
+                Web with
+                {
+                    Replicas = 2,
+                    Update = OneByOne with { Delay = TimeSpan.FromSeconds(20) },
+                },
+                SimulatedImages.Brief
+            )
         );
         Run(30);
-        UpdateTo(Images.Broken);
+        UpdateTo(SimulatedImages.Broken);
         Run(30);
-        UpdateTo(Images.Brief + ":2");
+        UpdateTo(SimulatedImages.Brief + ":2");
         Run(120);
         Assert.Equal("update completed", Status.Message);
     }
@@ -178,7 +185,7 @@ public sealed class UpdateEndTests : MishapTest
     public void An_update_whose_way_back_has_lost_its_secret_is_paused()
     {
         Deploy(User.WithSecret(Web with { Replicas = 1, Update = RollsBack }, "old"));
-        Update(spec => Operator.WithImage(User.WithSecret(spec, "new"), Images.Unhealthy));
+        Update(spec => Operator.WithImage(User.WithSecret(spec, "new"), SimulatedImages.Unhealthy));
         Run(3);
         World.Call(() => World.Write(new Store.StoreTransaction().Delete(World.Store.View.Secrets.Find("old")!)));
         Run(30);
@@ -212,7 +219,7 @@ public sealed class UpdateEndTests : MishapTest
         BreakPulls();
         Serving.ForEach(Crash);
         Run(120);
-        Assert.Equal(("update completed, but 1 of 3 new tasks failed", 1), (Status.Message, CountOf(Images.Slow)));
+        Assert.Equal(("update completed, but 1 of 3 new tasks failed", 1), (Status.Message, CountOf(SimulatedImages.Slow)));
         Update(spec => spec);
         Run(30);
         AssertServing(3, Next);
@@ -222,13 +229,13 @@ public sealed class UpdateEndTests : MishapTest
     public void An_old_task_that_has_ended_for_good_does_not_fail_a_rollback()
     {
         Deploy(Web with { Replicas = 2, Task = Web.Task with { Restart = new() { Condition = RestartCondition.None } } });
-        UpdateTo(Images.Broken);
+        UpdateTo(SimulatedImages.Broken);
         Run(20);
         Crash(Assert.Single(Serving));
         Run(5);
         RollBack();
         Run(30);
-        AssertServing(1, Images.Slow);
+        AssertServing(1, SimulatedImages.Slow);
         Assert.Equal(UpdateState.RollbackCompleted, Status.State);
     }
 

@@ -1,4 +1,4 @@
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Simulation.Checks;
 
@@ -57,10 +57,19 @@ internal sealed class DeploymentWorkload(SimulatedCluster world)
     private Shop NextFiles() =>
         new(Version: 1 + _random.Next(4))
         {
-            DatabaseImage = _random.Next(6) == 0 ? Pick($"{Images.Slow}:1", "database:1", "database:2") : _files.DatabaseImage,
-            JobImage = Pick("job", "job", "job", Images.LongJob, Images.LongJob, Images.FailingJob, Images.EndlessJob, Images.Missing),
+            DatabaseImage = _random.Next(6) == 0 ? Pick($"{SimulatedImages.Slow}:1", "database:1", "database:2") : _files.DatabaseImage,
+            JobImage = Pick(
+                "job",
+                "job",
+                "job",
+                SimulatedImages.LongJob,
+                SimulatedImages.LongJob,
+                SimulatedImages.FailingJob,
+                SimulatedImages.EndlessJob,
+                SimulatedImages.Missing
+            ),
             Retries = Pick(RestartCondition.OnFailure, RestartCondition.None),
-            WebImage = Pick("image", "image", "image", Images.Slow, Images.Crashing, Images.Unhealthy),
+            WebImage = Pick("image", "image", "image", SimulatedImages.Slow, SimulatedImages.Crashing, SimulatedImages.Unhealthy),
             Replicas = Pick<ulong>(2, 2, 3),
             OnFailure = Pick(FailureAction.Rollback, FailureAction.Rollback, FailureAction.Pause),
         };

@@ -1,4 +1,4 @@
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 
 namespace Swarm.Simulation.World;
@@ -40,7 +40,7 @@ internal sealed class MishapWorkload(SimulatedCluster world)
                 Deploy(service, GoodImage());
                 break;
             case 2 or 3:
-                Deploy(service, Pick(Images.Bad));
+                Deploy(service, Pick(SimulatedImages.Bad));
                 break;
             case 4:
                 Do($"mistyped constraint of {service}", () =>
@@ -139,7 +139,7 @@ internal sealed class MishapWorkload(SimulatedCluster world)
         return _user.WithSecret(Operator.WithImage(Operator.WithLabel(spec, "swarm.update.timeout", "40s"), GoodImage()), $"key-{name}");
     }
 
-    private string GoodImage() => Pick(["image", Images.Slow]);
+    private string GoodImage() => Pick(["image", SimulatedImages.Slow]);
 
     private T Pick<T>(IReadOnlyList<T> choices) => choices[_random.Next(choices.Count)];
 

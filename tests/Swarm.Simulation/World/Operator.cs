@@ -1,6 +1,6 @@
-using Swarm.Manager.Alerts;
 using Swarm.Manager.Control;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Operations.Alerts;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -9,11 +9,7 @@ namespace Swarm.Simulation.World;
 /// <summary>Changes services and nodes through the same code as the API, so that it is refused what a user is refused.</summary>
 internal sealed class Operator(SimulatedCluster world)
 {
-    private readonly ServiceControl _services = new(
-        world.Store,
-        new IdSource(world.Random),
-        world.RequestClock
-    );
+    private readonly ServiceControl _services = new(world.Store, new IdSource(world.Random), world.RequestClock);
     private readonly PayloadControl _secrets = new(world.Store, new IdSource(world.Random), PayloadKind.Secret);
     private readonly NodeControl _nodes = new(world.Store);
 

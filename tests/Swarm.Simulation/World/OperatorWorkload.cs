@@ -1,8 +1,9 @@
-using Swarm.Manager.Backup;
 using Swarm.Manager.Control;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Volumes;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Operations.Backup;
 using Swarm.Model;
+using Swarm.Rpc.Volumes;
 using Swarm.Store;
 
 namespace Swarm.Simulation.World;
@@ -74,7 +75,7 @@ internal sealed class OperatorWorkload(SimulatedCluster world)
                     from copy in machine.Volumes.Copies
                     where
                         copy.Name == volume.Name
-                        && copy.State != Rpc.Volumes.CopyState.Incoming
+                        && copy.State != CopyState.Incoming
                         && copy.Orders == world.Checks.Volumes.Acknowledged[volume.Name]
                     orderby copy.State
                     select (machine.Id, CopyId: copy.Id)

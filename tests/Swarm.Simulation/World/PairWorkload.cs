@@ -71,7 +71,7 @@ internal sealed class PairWorkload(SimulatedCluster world)
         switch (_random.Next(7))
         {
             case 0:
-                Release($"{Pick(Images.Missing, Images.Broken, Images.Unhealthy)}:{++_version}");
+                Release($"{Pick(SimulatedImages.Missing, SimulatedImages.Broken, SimulatedImages.Unhealthy)}:{++_version}");
                 break;
             case 1:
                 Release(GoodImage(), "node.id==typo");
@@ -158,7 +158,7 @@ internal sealed class PairWorkload(SimulatedCluster world)
 
     private void Wait(int least, int most) => Law.Watch(TimeSpan.FromMilliseconds(_random.Next(least * 1000, most * 1000)));
 
-    private string GoodImage() => $"{Pick("image", Images.Slow)}:{++_version}";
+    private string GoodImage() => $"{Pick("image", SimulatedImages.Slow)}:{++_version}";
 
     private T Pick<T>(params T[] choices) => choices[_random.Next(choices.Length)];
 

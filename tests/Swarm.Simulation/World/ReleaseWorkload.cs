@@ -1,4 +1,4 @@
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Simulation.Checks;
 
@@ -45,7 +45,7 @@ internal sealed class ReleaseWorkload(SimulatedCluster world)
         Action step = _random.Next(15) switch
         {
             0 or 1 => () => Release(GoodImage()),
-            2 or 3 => () => Release($"{Pick(Images.Bad)}:{++_version}"),
+            2 or 3 => () => Release($"{Pick(SimulatedImages.Bad)}:{++_version}"),
             4 or 5 or 6 => () => Update("set", WithSetting),
             7 => () => Update("restart", spec => spec with { Task = spec.Task with { ForceUpdate = spec.Task.ForceUpdate + 1 } }),
             8 or 9 => () => Do("roll back", () => _user.RollBack(Name)),
@@ -131,7 +131,7 @@ internal sealed class ReleaseWorkload(SimulatedCluster world)
         }
     }
 
-    private string GoodImage() => $"{Pick("image", Images.Slow)}:{++_version}";
+    private string GoodImage() => $"{Pick("image", SimulatedImages.Slow)}:{++_version}";
 
     private T Pick<T>(params T[] choices) => choices[_random.Next(choices.Length)];
 }

@@ -108,7 +108,7 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
 
         await SpendAsync(5, world.Random.Next(10) == 0 ? 3000 : 200, cancellation);
         if (
-            task.Spec.Container.Image.Contains(Images.Missing, StringComparison.Ordinal)
+            task.Spec.Container.Image.Contains(SimulatedImages.Missing, StringComparison.Ordinal)
             || Fails(50)
             || CannotPull(task.Spec.Container.Image)
         )
@@ -145,7 +145,7 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
         AnonymousVolumesOf(task).ForEach(volume => Machine.Volumes.Mount(volume.Name).Orders++);
         world.Checks.OnOrder(nodeId, task);
         await SpendAsync(2, 100, cancellation);
-        if (Fails(50) || Images.NameOf(task.Spec) == Images.Broken || CannotStart(task.Spec.Container.Image))
+        if (Fails(50) || SimulatedImages.NameOf(task.Spec) == SimulatedImages.Broken || CannotStart(task.Spec.Container.Image))
         {
             throw new TaskFailedException("unhealthy container");
         }
@@ -156,13 +156,13 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
     public async Task BecomeHealthyAsync(SwarmTask task, CancellationToken cancellation)
     {
         var container = _containers[task.Id];
-        if (Images.NameOf(task.Spec) == Images.Hanging)
+        if (SimulatedImages.NameOf(task.Spec) == SimulatedImages.Hanging)
         {
             await container.Ended.Task.WaitAsync(cancellation);
         }
         else if (!IsHealthy(container))
         {
-            await ReachAgeAsync(container, Images.StartTime, cancellation);
+            await ReachAgeAsync(container, SimulatedImages.StartTime, cancellation);
         }
 
         if (!IsHealthy(container) || (!container.IsRunning && task.JobIteration is null))
@@ -177,21 +177,27 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
     public async Task<TaskExit> WaitAsync(SwarmTask task, CancellationToken cancellation)
     {
         var container = _containers[task.Id];
-        if (task.JobIteration is not null && container.IsRunning && Images.NameOf(task.Spec) != Images.EndlessJob)
+        if (task.JobIteration is not null && container.IsRunning && SimulatedImages.NameOf(task.Spec) != SimulatedImages.EndlessJob)
         {
             await SpendAsync(20, 3000, cancellation);
-            if (Images.NameOf(task.Spec) == Images.LongJob)
+            if (SimulatedImages.NameOf(task.Spec) == SimulatedImages.LongJob)
             {
-                await ReachAgeAsync(container, Images.LongJobTime, cancellation);
+                await ReachAgeAsync(container, SimulatedImages.LongJobTime, cancellation);
             }
 
-            End(task.Id, container, Fails(4) || Images.NameOf(task.Spec) == Images.FailingJob ? 1 : 0);
+            End(task.Id, container, Fails(4) || SimulatedImages.NameOf(task.Spec) == SimulatedImages.FailingJob ? 1 : 0);
         }
 
-        if (Images.NameOf(task.Spec) is (Images.Crashing or Images.Leaking or Images.Brief) and var name)
+        if (
+            SimulatedImages.NameOf(task.Spec) is (SimulatedImages.Crashing or SimulatedImages.Leaking or SimulatedImages.Brief) and var name
+        )
         {
-            await ReachAgeAsync(container, name == Images.Leaking ? Images.LateCrashTime : Images.CrashTime, cancellation);
-            End(task.Id, container, name == Images.Brief ? 0 : 1);
+            await ReachAgeAsync(
+                container,
+                name == SimulatedImages.Leaking ? SimulatedImages.LateCrashTime : SimulatedImages.CrashTime,
+                cancellation
+            );
+            End(task.Id, container, name == SimulatedImages.Brief ? 0 : 1);
         }
 
         return await container.Ended.Task.WaitAsync(cancellation);
@@ -229,9 +235,9 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
     public Task<IReadOnlyList<RecoveredTask>> ListAsync(CancellationToken cancellation)
     {
         // A container also crashes while no daemon waits for it.
-        foreach (var (id, container) in _containers.Where(one => Images.NameOf(one.Value.Task.Spec) == Images.Crashing))
+        foreach (var (id, container) in _containers.Where(one => SimulatedImages.NameOf(one.Value.Task.Spec) == SimulatedImages.Crashing))
         {
-            if (container.StartedAt + Images.CrashTime <= world.Time.Elapsed)
+            if (container.StartedAt + SimulatedImages.CrashTime <= world.Time.Elapsed)
             {
                 End(id, container, 1);
             }
@@ -269,10 +275,10 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
     Task ITaskExecutor.DisconnectAsync(SwarmTask task, CancellationToken cancellation) => Task.CompletedTask;
 
     private bool IsHealthy(Container container) =>
-        Images.NameOf(container.Task.Spec) switch
+        SimulatedImages.NameOf(container.Task.Spec) switch
         {
-            Images.Slow => world.Time.Elapsed >= container.StartedAt + Images.StartTime,
-            Images.Broken or Images.Unhealthy or Images.Hanging => false,
+            SimulatedImages.Slow => world.Time.Elapsed >= container.StartedAt + SimulatedImages.StartTime,
+            SimulatedImages.Broken or SimulatedImages.Unhealthy or SimulatedImages.Hanging => false,
             _ => true,
         };
 
@@ -295,7 +301,7 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
     /// <summary>The image "volume" has one, and writes to it at each start.</summary>
     private static List<(string Name, string Target)> AnonymousVolumesOf(SwarmTask task)
     {
-        if (Images.NameOf(task.Spec) != "volume")
+        if (SimulatedImages.NameOf(task.Spec) != "volume")
         {
             return [];
         }

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Text.Json.Nodes;
-using Swarm.Manager.Alerts;
 using Swarm.Manager.Features;
-using Swarm.Manager.Images;
-using Swarm.Manager.Updates;
+using Swarm.Manager.Features.Updates;
+using Swarm.Manager.Operations.Alerts;
+using Swarm.Manager.Operations.Images;
 using Swarm.Store;
 
 namespace Swarm.Simulation.World;

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Swarm.Manager;
 using Swarm.Manager.Dispatch;
 using Swarm.Manager.Features;
-using Swarm.Manager.Volumes.Moves;
+using Swarm.Manager.Features.Volumes.Moves;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Simulation.Checks;
@@ -43,7 +43,7 @@ public sealed class SimulatedCluster
         _scheduler.AfterStep = Examine;
         Call(() =>
         {
-            Write(new StoreTransaction().Create(new Swarm.Model.Cluster { Id = "cluster", WaitsForVolumes = true }));
+            Write(new StoreTransaction().Create(new Cluster { Id = "cluster", WaitsForVolumes = true }));
             for (var i = 0; scenario == Scenario.Networks && i < SmallNetworks.Length; i++)
             {
                 Write(

@@ -1,5 +1,6 @@
-using Swarm.Manager.Requests;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Migrations;
+using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 using Swarm.Store;
 

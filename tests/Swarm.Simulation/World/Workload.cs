@@ -1,5 +1,6 @@
 using Swarm.Manager.Control;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Migrations;
+using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 using Swarm.Rpc.Dispatch;
 using Swarm.Store;

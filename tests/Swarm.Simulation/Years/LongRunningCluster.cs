@@ -1,10 +1,10 @@
-using Swarm.Engine;
-using Swarm.Manager.Certificates;
+using Swarm.Images;
 using Swarm.Manager.Control;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Membership.Certificates;
 using Swarm.Model;
 using Swarm.Rpc.Certificates;
-using Swarm.Security;
+using Swarm.Security.Tokens;
 using Swarm.Store;
 
 namespace Swarm.Simulation.Years;

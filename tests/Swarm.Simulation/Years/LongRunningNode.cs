@@ -2,10 +2,12 @@ using System.Net;
 using System.Net.NetworkInformation;
 using Microsoft.Extensions.Logging;
 using Swarm.Api;
-using Swarm.Daemon;
-using Swarm.Engine.Events;
+using Swarm.Daemon.Membership;
+using Swarm.Daemon.Networks;
+using Swarm.Daemon.State;
+using Swarm.Images.Events;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
 namespace Swarm.Simulation.Years;

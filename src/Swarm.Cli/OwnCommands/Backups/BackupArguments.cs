@@ -2,14 +2,14 @@ using System.CommandLine;
 using Swarm.Api.Client;
 using Swarm.Cli.Backups;
 using Swarm.Compose.Deployment;
-using Swarm.Engine.Configuration;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
+using Swarm.Linux;
 using Command = System.CommandLine.Command;
 
-namespace Swarm.Commands.Backups;
+namespace Swarm.Cli.OwnCommands.Backups;
 
 /// <summary>What `swarm backup` and `swarm restore` have in common: the location and the passphrase.</summary>
-internal sealed class BackupArguments(Cli cli)
+internal sealed class BackupArguments(CliContext cli)
 {
     private const string Variable = "SWARM_BACKUP_PASSPHRASE";
     private const string S3 = "s3://";
@@ -45,7 +45,7 @@ internal sealed class BackupArguments(Cli cli)
         var shown = AddressText.WithoutPassword(text);
         if (text.Split("://", 2) is [_, var rest] && rest.Split('/')[0].Contains('@', StringComparison.Ordinal))
         {
-            throw new CommandException($"invalid location \"{shown}\": it must not contain a user or a password", Cli.UsageError);
+            throw new CommandException($"invalid location \"{shown}\": it must not contain a user or a password", CliContext.UsageError);
         }
 
         if (
@@ -55,7 +55,7 @@ internal sealed class BackupArguments(Cli cli)
         {
             if (path.Contains(".."))
             {
-                throw new CommandException($"invalid location \"{shown}\": its prefix must not contain ..", Cli.UsageError);
+                throw new CommandException($"invalid location \"{shown}\": its prefix must not contain ..", CliContext.UsageError);
             }
 
             // An address loses its dots, so the prefix of a listing must too.
@@ -70,7 +70,7 @@ internal sealed class BackupArguments(Cli cli)
                 || ImageReference.Parse(text[Registry.Length..]) is not { Tag: null } repository
             )
             {
-                throw new CommandException($"{shown} has a tag or digest: name only the repository", Cli.UsageError);
+                throw new CommandException($"{shown} has a tag or digest: name only the repository", CliContext.UsageError);
             }
 
             return (new RegistryLocation(repository, DockerCredentials.Load().For(repository.Name), cli.Time), null);
@@ -78,7 +78,7 @@ internal sealed class BackupArguments(Cli cli)
 
         if (text is "" or "-" || text.Contains("://", StringComparison.Ordinal))
         {
-            throw new CommandException($"invalid location \"{shown}\": expected {Location.Description}", Cli.UsageError);
+            throw new CommandException($"invalid location \"{shown}\": expected {Location.Description}", CliContext.UsageError);
         }
 
         var full = Path.GetFullPath(text);
@@ -90,7 +90,7 @@ internal sealed class BackupArguments(Cli cli)
         // A backup replaces its file by renaming another, which would remove a device.
         if (Path.GetDirectoryName(full) is "/dev" or "/dev/fd")
         {
-            throw new CommandException($"{text} is not a regular file", Cli.UsageError);
+            throw new CommandException($"{text} is not a regular file", CliContext.UsageError);
         }
 
         return (new FolderLocation(Path.GetDirectoryName(full)!), Path.GetFileName(full));

@@ -1,15 +1,13 @@
 using System.CommandLine;
-using Swarm.Api.Client;
 using Swarm.Cli.Backups;
 using Swarm.Cli.Output;
-using Swarm.Commands.Text;
-using Swarm.Engine;
+using Swarm.Images;
 using Command = System.CommandLine.Command;
 
-namespace Swarm.Commands.Backups;
+namespace Swarm.Cli.OwnCommands.Backups;
 
 /// <summary>`swarm backup LOCATION`.</summary>
-internal sealed class BackupCommand(Cli cli)
+internal sealed class BackupCommand(CliContext cli)
 {
     private readonly BackupArguments _arguments = new(cli);
     private readonly Option<bool> _list = new("--list") { Description = "List the backups at the location instead" };
@@ -43,7 +41,7 @@ internal sealed class BackupCommand(Cli cli)
         HelpName = "count",
     };
 
-    public static Command Build(Cli cli)
+    public static Command Build(CliContext cli)
     {
         var one = new BackupCommand(cli);
         var command = new Command("backup", "Save the state of the cluster, or volumes, as encrypted files")
@@ -68,7 +66,7 @@ internal sealed class BackupCommand(Cli cli)
         using var location = opened;
         if (MistakeIn(parsed, isFile: file is not null) is { } mistake)
         {
-            throw new CommandException(mistake, Cli.UsageError);
+            throw new CommandException(mistake, CliContext.UsageError);
         }
 
         if (parsed.GetValue(_list))

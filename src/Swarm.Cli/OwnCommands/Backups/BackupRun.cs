@@ -3,10 +3,10 @@ using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Cli.Backups;
 
-namespace Swarm.Commands.Backups;
+namespace Swarm.Cli.OwnCommands.Backups;
 
 /// <summary>Writes the files of one `swarm backup`, tells the inventory, and deletes the backups that are surplus then.</summary>
-internal sealed class BackupRun(Cli cli, EngineClient client, BackupLocation location, string passphrase, BackupWriter writer)
+internal sealed class BackupRun(CliContext cli, EngineClient client, BackupLocation location, string passphrase, BackupWriter writer)
 {
     private readonly VolumeSources _finder = new(client, TextWriter.Null);
 

@@ -3,10 +3,10 @@ using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Cli.Backups;
 
-namespace Swarm.Commands.Backups;
+namespace Swarm.Cli.OwnCommands.Backups;
 
 /// <summary>Saves, verifies and restores the sent files and images of a set, as one file for each blob.</summary>
-internal sealed class ContentBackup(Cli cli, BackupLocation location, string passphrase, string cluster)
+internal sealed class ContentBackup(CliContext cli, BackupLocation location, string passphrase, string cluster)
 {
     private readonly BlobKey _key = new(passphrase, cluster);
 

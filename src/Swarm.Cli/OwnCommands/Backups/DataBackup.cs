@@ -2,7 +2,7 @@ using System.Net;
 using Swarm.Api.Client;
 using Swarm.Cli.Backups;
 
-namespace Swarm.Commands.Backups;
+namespace Swarm.Cli.OwnCommands.Backups;
 
 /// <summary>What became of a volume or a path. It has no file and no error if it no longer exists.</summary>
 /// <param name="Freeze">Is equal for what was saved together.</param>
@@ -15,7 +15,7 @@ internal sealed record SavedSource(VolumeSource Source, int Freeze, BackupName? 
 /// <param name="find">Lists what is to be saved, as it is now.</param>
 /// <param name="saved">Is called for each complete file, with its size.</param>
 internal sealed class DataBackup(
-    Cli cli,
+    CliContext cli,
     GroupBackup groups,
     Func<Task<List<VolumeSource>>> find,
     Func<VolumeSource, BackupName, long, Task> saved

@@ -1,15 +1,15 @@
 using Swarm.Api.Client;
 using Swarm.Cli.Backups;
-using Swarm.Engine.Archives;
 using Swarm.Engine.Volumes;
+using Swarm.Images.Archives;
 
-namespace Swarm.Commands.Backups;
+namespace Swarm.Cli.OwnCommands.Backups;
 
 /// <summary>
 /// Saves volumes and paths of one node from one export, as a file each. No file is completed before the export has ended. So none is
 /// kept from a freeze that ended early, and no upload prolongs the freeze.
 /// </summary>
-internal sealed class GroupBackup(Cli cli, EngineClient client, BackupWriter writer)
+internal sealed class GroupBackup(CliContext cli, EngineClient client, BackupWriter writer)
 {
     public required bool Pause { get; init; }
 

@@ -1,10 +1,10 @@
 using Swarm.Api.Client;
 using Swarm.Cli.Backups;
 
-namespace Swarm.Commands.Backups;
+namespace Swarm.Cli.OwnCommands.Backups;
 
 /// <summary>Restores the volumes and paths that the user has named. It changes none of them before it has checked all.</summary>
-internal sealed class NamedRestore(Cli cli, EngineClient client)
+internal sealed class NamedRestore(CliContext cli, EngineClient client)
 {
     private const string Alone = "To restore only this, and leave the task with data of different moments, add --alone";
 

@@ -1,10 +1,10 @@
 using Swarm.Api.Client;
 using Swarm.Cli.Backups;
 
-namespace Swarm.Commands.Backups;
+namespace Swarm.Cli.OwnCommands.Backups;
 
 /// <summary>Fills paths and volumes of any node through a manager. It overwrites no file.</summary>
-internal sealed class NodeRestore(Cli cli, EngineClient client)
+internal sealed class NodeRestore(CliContext cli, EngineClient client)
 {
     private readonly List<(string Node, string Name)> _filled = [];
 

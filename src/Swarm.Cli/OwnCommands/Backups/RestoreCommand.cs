@@ -2,10 +2,10 @@ using System.CommandLine;
 using Swarm.Cli.Backups;
 using Command = System.CommandLine.Command;
 
-namespace Swarm.Commands.Backups;
+namespace Swarm.Cli.OwnCommands.Backups;
 
 /// <summary>`swarm restore LOCATION`.</summary>
-internal sealed class RestoreCommand(Cli cli)
+internal sealed class RestoreCommand(CliContext cli)
 {
     private readonly BackupArguments _arguments = new(cli);
     private readonly Option<bool> _verify = new("--verify") { Description = "Only check that the backup is complete and can be decrypted" };
@@ -41,7 +41,7 @@ internal sealed class RestoreCommand(Cli cli)
         HelpName = "origin",
     };
 
-    public static Command Build(Cli cli)
+    public static Command Build(CliContext cli)
     {
         var one = new RestoreCommand(cli);
         var command = new Command("restore", "Restore the state of a cluster into a new one, or a volume, from a backup")
@@ -77,7 +77,7 @@ internal sealed class RestoreCommand(Cli cli)
         };
         if (mistake is not null)
         {
-            throw new CommandException(mistake, Cli.UsageError);
+            throw new CommandException(mistake, CliContext.UsageError);
         }
 
         using var backups = new OpenBackups(location, new(() => _arguments.PassphraseAsync(parsed, isNew: false, cancellation)));
@@ -136,7 +136,7 @@ internal sealed class RestoreCommand(Cli cli)
         {
             if (parsed.GetValue(_node) is not null || parsed.GetValue(_alone))
             {
-                throw new CommandException($"{state.Description}, to which --node and --alone do not apply", Cli.UsageError);
+                throw new CommandException($"{state.Description}, to which --node and --alone do not apply", CliContext.UsageError);
             }
 
             await new StateRestore(cli, client, parsed.GetValue(_dryRun)).RestoreAsync(state, cancellation);

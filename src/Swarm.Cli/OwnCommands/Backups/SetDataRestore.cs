@@ -1,16 +1,17 @@
 using System.Net;
 using Swarm.Api.Client;
 using Swarm.Cli.Backups;
-using Swarm.Engine.Archives;
+using Swarm.Engine.Volumes;
+using Swarm.Images.Archives;
 
-namespace Swarm.Commands.Backups;
+namespace Swarm.Cli.OwnCommands.Backups;
 
 /// <summary>
 /// Restores the paths and volumes of a set that belong to nodes. They come before the state, so that no task finds them empty.
 /// Data that has survived is never replaced, and one failure does not hold up the other services.
 /// </summary>
 /// <param name="spareNode">Gets the data of hosts that this cluster lacks.</param>
-internal sealed class SetDataRestore(Cli cli, EngineClient client, OpenBackups backups, string? spareNode)
+internal sealed class SetDataRestore(CliContext cli, EngineClient client, OpenBackups backups, string? spareNode)
 {
     private readonly NodeRestore _nodes = new(cli, client);
     private readonly List<(SetMember Member, string Node)> _placed = [];
@@ -146,10 +147,7 @@ internal sealed class SetDataRestore(Cli cli, EngineClient client, OpenBackups b
 
     private async Task<bool> HasFilesAsync(SetMember member, CancellationToken cancellation)
     {
-        var archive = new TarReader(
-            (await backups.OpenMemberAsync(member.File, cancellation)).Content,
-            Engine.Volumes.VolumeArchives.Limits
-        );
+        var archive = new TarReader((await backups.OpenMemberAsync(member.File, cancellation)).Content, VolumeArchives.Limits);
         while (archive.Next() is { } entry)
         {
             if (entry.Type != TarEntryType.Directory)

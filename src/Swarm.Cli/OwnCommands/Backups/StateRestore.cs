@@ -2,11 +2,11 @@ using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Cli.Backups;
 
-namespace Swarm.Commands.Backups;
+namespace Swarm.Cli.OwnCommands.Backups;
 
 /// <summary>Restores the state of a cluster, alone or with the rest of its set.</summary>
 /// <param name="client"><c>null</c> to only verify the files.</param>
-internal sealed class StateRestore(Cli cli, EngineClient? client, bool isDryRun)
+internal sealed class StateRestore(CliContext cli, EngineClient? client, bool isDryRun)
 {
     public async Task RestoreAsync(OpenBackup state, CancellationToken cancellation) =>
         await SendAsync(await ReadAsync(state, cancellation), withContent: false, [], cancellation);

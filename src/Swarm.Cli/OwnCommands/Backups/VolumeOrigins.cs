@@ -3,7 +3,7 @@ using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Cli.Backups;
 
-namespace Swarm.Commands.Backups;
+namespace Swarm.Cli.OwnCommands.Backups;
 
 /// <summary>Asks an engine whose volumes it has.</summary>
 internal static class VolumeOrigins

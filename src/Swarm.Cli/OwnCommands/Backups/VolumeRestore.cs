@@ -4,10 +4,10 @@ using Swarm.Cli.Backups;
 using Swarm.Cli.Volumes;
 using Swarm.Engine.Volumes;
 
-namespace Swarm.Commands.Backups;
+namespace Swarm.Cli.OwnCommands.Backups;
 
 /// <summary>Gives the content of backups to volumes.</summary>
-internal sealed class VolumeRestore(Cli cli, EngineClient client)
+internal sealed class VolumeRestore(CliContext cli, EngineClient client)
 {
     /// <summary>Size of a tar archive without members.</summary>
     private const int EmptyArchiveSize = 1024;
@@ -136,7 +136,7 @@ internal sealed class VolumeRestore(Cli cli, EngineClient client)
 
         if (name.Length == 0)
         {
-            throw new CommandException("the name of the volume is empty", Cli.UsageError);
+            throw new CommandException("the name of the volume is empty", CliContext.UsageError);
         }
 
         await client.CreateVolumeAsync(new VolumeCreateRequest { Name = name, Labels = info.Labels }, cancellation);

@@ -1,6 +1,6 @@
 using Swarm.Cli.Backups;
 
-namespace Swarm.Commands.Backups;
+namespace Swarm.Cli.OwnCommands.Backups;
 
 /// <summary>A volume or a path that is to be saved.</summary>
 /// <param name="NodeId">Empty outside a cluster.</param>

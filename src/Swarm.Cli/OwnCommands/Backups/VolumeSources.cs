@@ -4,7 +4,7 @@ using Swarm.Api.Wire;
 using Swarm.Cli.Backups;
 using Swarm.Engine.Containers;
 
-namespace Swarm.Commands.Backups;
+namespace Swarm.Cli.OwnCommands.Backups;
 
 /// <summary>Finds the volumes and paths that a backup means.</summary>
 internal sealed class VolumeSources(EngineClient client, TextWriter warnings)
@@ -224,7 +224,7 @@ internal sealed class VolumeSources(EngineClient client, TextWriter warnings)
         using var volume = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(cancellation));
         if (!volume.RootElement.TryGetProperty("Name", out var found) || found.GetString() != name)
         {
-            throw new CommandException($"invalid volume name \"{name}\"", Cli.UsageError);
+            throw new CommandException($"invalid volume name \"{name}\"", CliContext.UsageError);
         }
 
         var data = response.Headers.TryGetValues(SwarmHeaders.Data, out var values) ? values.First().Split(' ') : [];

@@ -1,18 +1,16 @@
 using System.CommandLine;
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
-using Swarm.Cli.Sessions;
-using Swarm.Commands.Text;
-using Swarm.Engine;
-using Swarm.Engine.Configuration;
+using Swarm.Images;
+using Swarm.Linux;
 using Command = System.CommandLine.Command;
 
-namespace Swarm.Commands.Cluster;
+namespace Swarm.Cli.OwnCommands.Cluster;
 
 /// <summary>`swarm alert`.</summary>
 internal static class AlertCommands
 {
-    public static Command Build(Cli cli) =>
+    public static Command Build(CliContext cli) =>
         new("alert", "Send the cluster's failures to Slack, Discord, ntfy or Alertmanager")
         {
             Add(cli),
@@ -23,7 +21,7 @@ internal static class AlertCommands
             BackupAge(cli),
         };
 
-    private static Command Add(Cli cli)
+    private static Command Add(CliContext cli)
     {
         var name = new Argument<string>("NAME") { Description = "Name of the receiver, which appears in the title of its messages" };
         var kind = new Argument<string>("KIND") { Description = "slack, discord, ntfy, alertmanager, or ping for a request every minute" };
@@ -49,7 +47,7 @@ internal static class AlertCommands
         });
     }
 
-    private static Command List(Cli cli) =>
+    private static Command List(CliContext cli) =>
         cli.OnEngine(new Command("ls", "List the receivers and the open alerts"), async (_, client, cancellation) =>
             Write(await client.AlertsAsync(cancellation), cli.Out)
         );
@@ -86,7 +84,7 @@ internal static class AlertCommands
         }
     }
 
-    private static Command Test(Cli cli)
+    private static Command Test(CliContext cli)
     {
         var names = new Argument<string[]>("NAME") { Arity = ArgumentArity.OneOrMore };
         return cli.OnEngine(new Command("test", "Send a test message from this manager") { names }, (parsed, client, cancellation) =>
@@ -98,7 +96,7 @@ internal static class AlertCommands
         );
     }
 
-    private static Command Remove(Cli cli)
+    private static Command Remove(CliContext cli)
     {
         var names = new Argument<string[]>("NAME") { Arity = ArgumentArity.OneOrMore };
         return cli.OnEngine(new Command("rm", "Remove receivers") { names }, (parsed, client, cancellation) =>
@@ -110,7 +108,7 @@ internal static class AlertCommands
         );
     }
 
-    private static Command Mute(Cli cli)
+    private static Command Mute(CliContext cli)
     {
         var duration = new Argument<string>("DURATION") { Description = "How long, such as 2h. 0 ends it" };
         return cli.OnEngine(new Command("mute", "Send no alerts for a time") { duration }, (parsed, client, cancellation) =>
@@ -118,7 +116,7 @@ internal static class AlertCommands
         );
     }
 
-    private static Command BackupAge(Cli cli)
+    private static Command BackupAge(CliContext cli)
     {
         var age = new Argument<string>("DURATION") { Description = "The greatest age, such as 26h. 0 turns the check off" };
         return cli.OnEngine(

@@ -1,16 +1,15 @@
 using System.CommandLine;
 using System.Text.Json;
 using Swarm.Api.Wire;
-using Swarm.Commands.Text;
 using Swarm.Model;
 using Command = System.CommandLine.Command;
 
-namespace Swarm.Commands.Cluster;
+namespace Swarm.Cli.OwnCommands.Cluster;
 
 /// <summary>`swarm audit`: who changed or read what.</summary>
 internal static class AuditCommand
 {
-    public static Command Build(Cli cli)
+    public static Command Build(CliContext cli)
     {
         var since = new Option<string?>("--since")
         {

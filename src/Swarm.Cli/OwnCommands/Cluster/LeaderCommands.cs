@@ -1,14 +1,14 @@
 using System.CommandLine;
 using Command = System.CommandLine.Command;
 
-namespace Swarm.Commands.Cluster;
+namespace Swarm.Cli.OwnCommands.Cluster;
 
 /// <summary>`swarm leader transfer`.</summary>
 internal static class LeaderCommands
 {
-    public static Command Build(Cli cli) => new("leader", "Manage the leader of the managers") { Transfer(cli) };
+    public static Command Build(CliContext cli) => new("leader", "Manage the leader of the managers") { Transfer(cli) };
 
-    private static Command Transfer(Cli cli)
+    private static Command Transfer(CliContext cli)
     {
         var name = new Argument<string?>("NODE")
         {

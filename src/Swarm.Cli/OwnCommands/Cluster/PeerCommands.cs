@@ -1,14 +1,14 @@
 using System.CommandLine;
 using Command = System.CommandLine.Command;
 
-namespace Swarm.Commands.Cluster;
+namespace Swarm.Cli.OwnCommands.Cluster;
 
 /// <summary>`swarm peer ...`: manager addresses known to a node.</summary>
 internal static class PeerCommands
 {
-    public static Command Build(Cli cli) => new("peer", "Manage the manager addresses known to a node") { Add(cli), List(cli) };
+    public static Command Build(CliContext cli) => new("peer", "Manage the manager addresses known to a node") { Add(cli), List(cli) };
 
-    private static Command Add(Cli cli)
+    private static Command Add(CliContext cli)
     {
         var address = new Argument<string>("HOST:PORT") { Description = "Current address of a manager of this node's swarm" };
         return cli.OnEngine(
@@ -21,10 +21,10 @@ internal static class PeerCommands
         );
     }
 
-    private static Command List(Cli cli) =>
+    private static Command List(CliContext cli) =>
         cli.OnEngine(new Command("ls", "List the managers known to this node"), async (_, client, cancellation) =>
         {
-            var table = new Text.TextTable("NODE ID", "ADDRESS");
+            var table = new Cli.OwnCommands.TextTable("NODE ID", "ADDRESS");
             foreach (var peer in (await client.InfoAsync(cancellation)).Swarm?.RemoteManagers ?? [])
             {
                 table.Add(peer.NodeID, peer.Addr);

@@ -5,12 +5,12 @@ using Swarm.Api.Wire;
 using Swarm.Cli.Output;
 using Command = System.CommandLine.Command;
 
-namespace Swarm.Commands.Cluster;
+namespace Swarm.Cli.OwnCommands.Cluster;
 
 /// <summary>`swarm recover`: asks the other managers, and then does what docker's `swarm init --force-new-cluster` does.</summary>
 internal static class RecoverCommand
 {
-    public static Command Build(Cli cli)
+    public static Command Build(CliContext cli)
     {
         var listen = new Option<string?>("--listen-addr")
         {
@@ -120,7 +120,7 @@ internal static class RecoverCommand
     }
 
     private static async Task ShowAsync(
-        Cli cli,
+        CliContext cli,
         EngineClient client,
         RecoveryReport report,
         string? refusal,
@@ -151,7 +151,7 @@ internal static class RecoverCommand
     private static string Describe(DateTimeOffset? change, TimeProvider time) =>
         change is { } at ? $"its last change is from {at:u} ({Units.Age(at, time).ToLowerInvariant()})" : "its age is unknown";
 
-    private static async Task ReportAsync(Cli cli, DataList data)
+    private static async Task ReportAsync(CliContext cli, DataList data)
     {
         await cli.Out.WriteLineAsync(
             $"The state is this manager's, and {Describe(data.RecoveredState, cli.Time)}. Later changes are lost."

@@ -1,16 +1,14 @@
 using System.CommandLine;
 using Swarm.Api.Client;
-using Swarm.Api.Wire;
 using Swarm.Cli.Output;
-using Swarm.Commands.Text;
 using Command = System.CommandLine.Command;
 
-namespace Swarm.Commands.Registry;
+namespace Swarm.Cli.OwnCommands.Registry;
 
 /// <summary>`swarm registry`: the cluster's registry.</summary>
 internal static class RegistryCommands
 {
-    public static Command Build(Cli cli) =>
+    public static Command Build(CliContext cli) =>
         new("registry", "Manage the cluster's registry")
         {
             Enable(cli),
@@ -23,7 +21,7 @@ internal static class RegistryCommands
             RegistryUserCommands.Revoke(cli),
         };
 
-    private static Command Enable(Cli cli)
+    private static Command Enable(CliContext cli)
     {
         var port = new Option<int?>("--port") { Description = "Port on every manager (default: 5000)" };
         var replicas = new Option<int?>("--replicas") { Description = "Number of managers that store each blob (default: 2)" };
@@ -90,12 +88,12 @@ internal static class RegistryCommands
     private static long SizeOf(string text) =>
         HumanSize.TryParse(text, out var bytes) ? bytes : throw new FormatException($"invalid size '{text}': use 512m or 20g");
 
-    private static Command Disable(Cli cli) =>
+    private static Command Disable(CliContext cli) =>
         cli.OnEngine(new Command("disable", "Stop serving the registry, and keep its content and users"), (_, client, cancellation) =>
             client.DisableRegistryAsync(cancellation)
         );
 
-    private static Command List(Cli cli) =>
+    private static Command List(CliContext cli) =>
         cli.OnEngine(new Command("ls", "List the tags of all repositories"), async (_, client, cancellation) =>
         {
             var info = await client.RegistryAsync(cancellation);
@@ -111,7 +109,7 @@ internal static class RegistryCommands
             table.Write(cli.Out);
         });
 
-    private static Command DiskUsage(Cli cli) =>
+    private static Command DiskUsage(CliContext cli) =>
         cli.OnEngine(new Command("df", "Show the disk usage of each repository and manager"), async (_, client, cancellation) =>
         {
             var info = await client.RegistryAsync(cancellation);
@@ -140,7 +138,7 @@ internal static class RegistryCommands
             }
         });
 
-    private static Command Remove(Cli cli)
+    private static Command Remove(CliContext cli)
     {
         var images = new Argument<string[]>("REPOSITORY:TAG|REPOSITORY@DIGEST") { Arity = ArgumentArity.OneOrMore };
         return cli.OnEngine(new Command("rm", "Delete tags, or manifests with all their tags") { images }, (parsed, client, cancellation) =>
@@ -149,7 +147,7 @@ internal static class RegistryCommands
                 var end = image.IndexOf('@', StringComparison.Ordinal) is > 0 and var at ? at : image.LastIndexOf(':');
                 if (end <= 0)
                 {
-                    throw new CommandException($"\"{image}\" has no tag: use REPOSITORY:TAG or REPOSITORY@DIGEST", Cli.UsageError);
+                    throw new CommandException($"\"{image}\" has no tag: use REPOSITORY:TAG or REPOSITORY@DIGEST", CliContext.UsageError);
                 }
 
                 await client.DeleteFromRegistryAsync(image[..end], image[(end + 1)..], cancellation);

@@ -1,12 +1,11 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using Swarm.Api.Wire;
-using Swarm.Commands.Text;
-using Swarm.Engine;
-using Swarm.Engine.Configuration;
+using Swarm.Images;
+using Swarm.Linux;
 using Command = System.CommandLine.Command;
 
-namespace Swarm.Commands.Registry;
+namespace Swarm.Cli.OwnCommands.Registry;
 
 /// <summary>`swarm registry user`, `grant` and `revoke`.</summary>
 internal static class RegistryUserCommands
@@ -19,9 +18,9 @@ internal static class RegistryUserCommands
 
     private const string Pattern = "Repository such as team/app, prefix such as 'team/*', or '*' for all";
 
-    public static Command Build(Cli cli) => new("user", "Manage the registry's users") { Add(cli), List(cli), Remove(cli) };
+    public static Command Build(CliContext cli) => new("user", "Manage the registry's users") { Add(cli), List(cli), Remove(cli) };
 
-    public static Command Grant(Cli cli)
+    public static Command Grant(CliContext cli)
     {
         var user = new Argument<string>("USER") { Description = Anyone };
         var access = new Argument<string>("ACCESS") { Description = "pull, push or delete. Each includes the ones before it" };
@@ -37,7 +36,7 @@ internal static class RegistryUserCommands
         );
     }
 
-    public static Command Revoke(Cli cli)
+    public static Command Revoke(CliContext cli)
     {
         var user = new Argument<string>("USER") { Description = Anyone };
         var repositories = new Argument<string>("REPOSITORIES") { Description = "The same text as in the grant" };
@@ -48,7 +47,7 @@ internal static class RegistryUserCommands
         );
     }
 
-    private static Command Add(Cli cli)
+    private static Command Add(CliContext cli)
     {
         var name = new Argument<string>("USER");
         var fromInput = new Option<bool>("--password-stdin") { Description = "Read the password from the standard input" };
@@ -67,7 +66,7 @@ internal static class RegistryUserCommands
         {
             var isGiven = parsed.GetValue(fromInput);
             var password = isGiven
-                ? TextFile.Read(Swarm.Cli.Sessions.StandardStreams.OfProcess().Input, "stdin").TrimEnd('\r', '\n')
+                ? TextFile.Read(StandardStreams.OfProcess().Input, "stdin").TrimEnd('\r', '\n')
                 : RandomNumberGenerator.GetString(Letters, GeneratedLength);
             var lifetime = parsed.GetValue(expires) is { } text ? GoDuration.Parse(text) / 1_000_000_000 : 0;
             await client.SetRegistryUserAsync(
@@ -82,7 +81,7 @@ internal static class RegistryUserCommands
         });
     }
 
-    private static Command List(Cli cli) =>
+    private static Command List(CliContext cli) =>
         cli.OnEngine(new Command("ls", "List the users and their grants"), async (_, client, cancellation) =>
         {
             var table = new TextTable("USER", "EXPIRES", "GRANTS");
@@ -98,7 +97,7 @@ internal static class RegistryUserCommands
             table.Write(cli.Out);
         });
 
-    private static Command Remove(Cli cli)
+    private static Command Remove(CliContext cli)
     {
         var names = new Argument<string[]>("USER") { Arity = ArgumentArity.OneOrMore };
         return cli.OnEngine(new Command("rm", "Remove users and their grants") { names }, (parsed, client, cancellation) =>

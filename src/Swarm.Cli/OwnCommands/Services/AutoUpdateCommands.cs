@@ -1,18 +1,17 @@
 using System.CommandLine;
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
-using Swarm.Commands.Text;
 using Command = System.CommandLine.Command;
 
-namespace Swarm.Commands.Services;
+namespace Swarm.Cli.OwnCommands.Services;
 
 /// <summary>`swarm autoupdate ls`, `history`, `check` and `token`.</summary>
 internal static class AutoUpdateCommands
 {
-    public static Command Build(Cli cli) =>
+    public static Command Build(CliContext cli) =>
         new("autoupdate", "Manage services that follow the tag of their image") { List(cli), History(cli), Check(cli), Token(cli) };
 
-    private static Command List(Cli cli) =>
+    private static Command List(CliContext cli) =>
         cli.OnEngine(new Command("ls", "List the services with the result of their last check"), async (_, client, cancellation) =>
         {
             var table = new TextTable("SERVICE", "IMAGE", "DIGEST", "WEBHOOK", "LAST UPDATE", "STATE");
@@ -25,7 +24,7 @@ internal static class AutoUpdateCommands
             table.Write(cli.Out);
         });
 
-    private static Command History(Cli cli)
+    private static Command History(CliContext cli)
     {
         var name = new Argument<string>("SERVICE");
         return cli.OnEngine(new Command("history", "Show the latest automatic updates") { name }, async (parsed, client, cancellation) =>
@@ -40,7 +39,7 @@ internal static class AutoUpdateCommands
         });
     }
 
-    private static Command Check(Cli cli)
+    private static Command Check(CliContext cli)
     {
         var name = new Argument<string>("SERVICE");
         var force = new Option<bool>("--force") { Description = "Update outside of the window, or to an image that was rolled back" };
@@ -61,7 +60,7 @@ internal static class AutoUpdateCommands
                 return;
             }
 
-            var ended = await Swarm.Cli.Sessions.Polling.UntilAsync(EndedAsync, cli.Time, cancellation);
+            var ended = await Polling.UntilAsync(EndedAsync, cli.Time, cancellation);
             if (ended is not { State: "completed", Message: null })
             {
                 throw new CommandException($"{service}: {ended.Message}");
@@ -78,7 +77,7 @@ internal static class AutoUpdateCommands
         });
     }
 
-    private static Command Token(Cli cli)
+    private static Command Token(CliContext cli)
     {
         var name = new Argument<string>("SERVICE");
         var remove = new Option<bool>("--rm") { Description = "Remove the token instead" };

@@ -1,16 +1,16 @@
 using System.CommandLine;
 using Swarm.Api.Wire;
-using Swarm.Commands.Text;
 using Command = System.CommandLine.Command;
 
-namespace Swarm.Commands.Services;
+namespace Swarm.Cli.OwnCommands.Services;
 
 /// <summary>`swarm cron ls`, `history` and `run`.</summary>
 internal static class CronCommands
 {
-    public static Command Build(Cli cli) => new("cron", "Manage services with the label swarm.cron") { List(cli), History(cli), Run(cli) };
+    public static Command Build(CliContext cli) =>
+        new("cron", "Manage services with the label swarm.cron") { List(cli), History(cli), Run(cli) };
 
-    private static Command List(Cli cli) =>
+    private static Command List(CliContext cli) =>
         cli.OnEngine(new Command("ls", "List the schedules with their next and last runs"), async (_, client, cancellation) =>
         {
             var table = new TextTable("SERVICE", "SCHEDULE", "TIME ZONE", "NEXT", "LAST", "STATE");
@@ -24,7 +24,7 @@ internal static class CronCommands
             table.Write(cli.Out);
         });
 
-    private static Command History(Cli cli)
+    private static Command History(CliContext cli)
     {
         var name = new Argument<string>("SERVICE");
         return cli.OnEngine(new Command("history", "Show the latest and the next runs") { name }, async (parsed, client, cancellation) =>
@@ -57,7 +57,7 @@ internal static class CronCommands
         });
     }
 
-    private static Command Run(Cli cli)
+    private static Command Run(CliContext cli)
     {
         var name = new Argument<string>("SERVICE");
         var detach = new Option<bool>("--detach", "-d") { Description = "Do not wait for the end of the run" };
@@ -67,11 +67,7 @@ internal static class CronCommands
             var run = await client.RunScheduledAsync(service, cancellation);
             var shown = "";
             await ShowAsync(run);
-            return
-                parsed.GetValue(detach)
-                || (await Swarm.Cli.Sessions.Polling.UntilAsync(EndedAsync, cli.Time, cancellation)).State == "succeeded"
-                ? 0
-                : 1;
+            return parsed.GetValue(detach) || (await Polling.UntilAsync(EndedAsync, cli.Time, cancellation)).State == "succeeded" ? 0 : 1;
 
             async Task<CronRunInfo?> EndedAsync()
             {

@@ -1,14 +1,13 @@
 using System.CommandLine;
 using Swarm.Cli.Output;
-using Swarm.Commands.Text;
 using Command = System.CommandLine.Command;
 
-namespace Swarm.Commands.Services;
+namespace Swarm.Cli.OwnCommands.Services;
 
 /// <summary>`swarm rebalance SERVICE`.</summary>
 internal static class RebalanceCommand
 {
-    public static Command Build(Cli cli)
+    public static Command Build(CliContext cli)
     {
         var name = new Argument<string>("SERVICE");
         var budget = new Option<int?>("--budget")

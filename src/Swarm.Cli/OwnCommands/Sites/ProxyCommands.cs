@@ -1,11 +1,10 @@
 using System.CommandLine;
 using System.Net;
 using Swarm.Api.Wire;
-using Swarm.Commands.Text;
-using Swarm.Engine.Configuration;
+using Swarm.Linux;
 using Command = System.CommandLine.Command;
 
-namespace Swarm.Commands.Sites;
+namespace Swarm.Cli.OwnCommands.Sites;
 
 /// <summary>`swarm proxy`: the HTTP proxy and its certificates.</summary>
 internal static class ProxyCommands
@@ -20,10 +19,10 @@ internal static class ProxyCommands
         [Off] = "",
     };
 
-    public static Command Build(Cli cli) =>
+    public static Command Build(CliContext cli) =>
         new("proxy", "Manage the HTTP proxy and its certificates") { List(cli), Update(cli), Renew(cli) };
 
-    private static Command List(Cli cli) =>
+    private static Command List(CliContext cli) =>
         cli.OnEngine(
             new Command("ls", "List the addresses of all sites, with their certificates, and the floating addresses"),
             async (_, client, cancellation) =>
@@ -59,7 +58,7 @@ internal static class ProxyCommands
             }
         );
 
-    private static void Write(Cli cli, IReadOnlyList<ProxyFloatingAddress> addresses)
+    private static void Write(CliContext cli, IReadOnlyList<ProxyFloatingAddress> addresses)
     {
         var table = new TextTable("FLOATING ADDRESS", "NODE", "STANDBY NODES");
         foreach (var address in addresses)
@@ -94,7 +93,7 @@ internal static class ProxyCommands
             _ => "",
         };
 
-    private static Command Update(Cli cli)
+    private static Command Update(CliContext cli)
     {
         var http = new Option<int?>("--http-port") { Description = "Port for HTTP on every node (default: 80)", HelpName = "port" };
         var https = new Option<int?>("--https-port") { Description = "Port for HTTPS on every node (default: 443)", HelpName = "port" };
@@ -149,7 +148,7 @@ internal static class ProxyCommands
         {
             if (string.IsNullOrEmpty(parsed.GetValue(eabId)) != (parsed.GetValue(eabKey) is null))
             {
-                throw new CommandException("--acme-eab-id and --acme-eab-key-file are needed together", Cli.UsageError);
+                throw new CommandException("--acme-eab-id and --acme-eab-key-file are needed together", CliContext.UsageError);
             }
 
             var current = (await client.ProxyAsync(cancellation)).Spec;
@@ -229,7 +228,7 @@ internal static class ProxyCommands
         return [.. current.Except(unwanted).Union(added)];
     }
 
-    private static Command Renew(Cli cli)
+    private static Command Renew(CliContext cli)
     {
         var hosts = new Argument<string[]>("HOST") { Arity = ArgumentArity.OneOrMore };
         return cli.OnEngine(new Command("renew", "Request new certificates now") { hosts }, (parsed, client, cancellation) =>

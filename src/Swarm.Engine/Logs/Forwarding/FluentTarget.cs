@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using MessagePack;
+using Swarm.Images;
 
 namespace Swarm.Engine.Logs.Forwarding;
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text.Json;
+using Swarm.Images;
 
 namespace Swarm.Engine.Logs.Forwarding;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Swarm.Images;
 
 namespace Swarm.Engine.Logs.Forwarding;
 

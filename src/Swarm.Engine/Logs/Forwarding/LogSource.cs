@@ -1,5 +1,4 @@
 using System.Text;
-using Swarm.Engine.Containers;
 using Swarm.Engine.Records;
 
 namespace Swarm.Engine.Logs.Forwarding;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Swarm.Images;
 
 namespace Swarm.Engine.Logs.Forwarding;
 

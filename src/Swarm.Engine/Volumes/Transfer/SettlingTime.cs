@@ -1,4 +1,4 @@
-using static Swarm.Engine.Archives.DirectoryCalls;
+using static Swarm.Images.Archives.DirectoryCalls;
 
 namespace Swarm.Engine.Volumes.Transfer;
 

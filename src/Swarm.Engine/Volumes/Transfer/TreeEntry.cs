@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
-using Swarm.Engine.Archives;
+using Swarm.Images.Archives;
 
 namespace Swarm.Engine.Volumes.Transfer;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
-using Swarm.Engine.Archives;
-using Swarm.Engine.UserNamespaces;
+using Swarm.Images.Archives;
+using Swarm.Images.UserNamespaces;
 
 namespace Swarm.Engine.Volumes.Transfer;
 

@@ -1,6 +1,6 @@
 using Microsoft.Win32.SafeHandles;
-using Swarm.Engine.Archives;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using Swarm.Images.Archives;
+using static Swarm.Images.Archives.DirectoryCalls;
 
 namespace Swarm.Engine.Volumes.Transfer;
 

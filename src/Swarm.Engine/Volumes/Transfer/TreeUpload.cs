@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using static Swarm.Engine.Archives.DirectoryCalls;
+using static Swarm.Images.Archives.DirectoryCalls;
 
 namespace Swarm.Engine.Volumes.Transfer;
 

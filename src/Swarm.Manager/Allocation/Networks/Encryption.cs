@@ -2,7 +2,7 @@ using System.Net;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Networks;
+namespace Swarm.Manager.Allocation.Networks;
 
 /// <summary>Whether the traffic between the nodes must be encrypted, and why.</summary>
 internal sealed record Encryption(bool IsWanted, string Reason)

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Swarm.Model;
 
-namespace Swarm.Manager.Networks;
+namespace Swarm.Manager.Allocation.Networks;
 
 /// <summary>
 /// Rotates the keys of encrypted networks. Nodes have the current, the previous and the next key, so that they may lag

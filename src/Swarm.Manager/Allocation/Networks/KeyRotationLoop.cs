@@ -2,7 +2,7 @@ using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Networks;
+namespace Swarm.Manager.Allocation.Networks;
 
 /// <summary>
 /// Gives keys to the networks that must be encrypted, rotates them every <see cref="KeyRotation.Period"/>, and takes them from the others.

@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Dispatch;
-using Swarm.Manager.Exec;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Operations.Exec;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Networks;
+namespace Swarm.Manager.Allocation.Networks;
 
 /// <summary>The state of a network on one node.</summary>
 /// <param name="Index">

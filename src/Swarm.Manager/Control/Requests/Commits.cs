@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Swarm.Store;
 
-namespace Swarm.Manager.Requests;
+namespace Swarm.Manager.Control.Requests;
 
 /// <summary>
 /// Reads, decides and commits, and repeats this a bounded number of times if another commit interferes.

@@ -1,6 +1,6 @@
 using Swarm.Model;
 
-namespace Swarm.Manager.Requests;
+namespace Swarm.Manager.Control.Requests;
 
 /// <summary>
 /// An error response of the cluster's control API, with the HTTP status and the text that Docker returns (SwarmKit's

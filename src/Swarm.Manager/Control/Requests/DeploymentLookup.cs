@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Requests;
+namespace Swarm.Manager.Control.Requests;
 
 /// <summary>Finds the deployments of stacks.</summary>
 internal static class DeploymentLookup

@@ -1,7 +1,7 @@
 using System.Text;
 using Swarm.Model;
 
-namespace Swarm.Manager.Requests;
+namespace Swarm.Manager.Control.Requests;
 
 /// <summary>Advises on nodes that share a host name. A reinstalled server joins as a new node, and its dead record stays.</summary>
 internal static class Namesakes

@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Requests;
+namespace Swarm.Manager.Control.Requests;
 
 /// <summary>Finds the object that a user refers to by id, by name or by a unique prefix of the id.</summary>
 public static class ObjectLookup

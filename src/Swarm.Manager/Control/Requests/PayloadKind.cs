@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
-using Swarm.Manager.Control;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Requests;
+namespace Swarm.Manager.Control.Requests;
 
 /// <summary>Defines the differences between secrets and configs.</summary>
 /// <param name="Name">Name used in messages.</param>

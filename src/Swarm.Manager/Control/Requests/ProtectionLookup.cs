@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Requests;
+namespace Swarm.Manager.Control.Requests;
 
 /// <summary>Finds what is guarded in the cluster, for <see cref="Protection"/>.</summary>
 internal static class ProtectionLookup

@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Requests;
+namespace Swarm.Manager.Control.Requests;
 
 /// <summary>Finds the services that refer to something, without reading the others.</summary>
 internal static class ServiceLookup

@@ -1,10 +1,10 @@
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Cron;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Timing;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Deployments;
+namespace Swarm.Manager.Deployments.Records;
 
 /// <summary>The jobs that deployments run. One with a schedule is treated like any other service.</summary>
 internal static class StackJobs

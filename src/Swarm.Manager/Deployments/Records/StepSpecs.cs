@@ -1,7 +1,7 @@
-using Swarm.Manager.Rollout;
+using Swarm.Manager.History;
 using Swarm.Model;
 
-namespace Swarm.Manager.Deployments;
+namespace Swarm.Manager.Deployments.Records;
 
 /// <summary>Makes the steps of a deployment.</summary>
 internal static class StepSpecs

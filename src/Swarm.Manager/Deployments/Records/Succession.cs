@@ -1,9 +1,9 @@
-using Swarm.Manager.Dependencies;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Dependencies;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Deployments;
+namespace Swarm.Manager.Deployments.Records;
 
 /// <summary>Begins and ends the deployments of a stack, of which one runs at a time.</summary>
 internal static class Succession

@@ -1,6 +1,6 @@
 using Swarm.Manager.Control;
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Requests;
 using Swarm.Model;
 using Swarm.Store;
 

@@ -1,6 +1,7 @@
 using Swarm.Manager.Control;
+using Swarm.Manager.Features.Sites;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Migrations;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -52,7 +53,7 @@ internal sealed class DeploymentPass(StoreView view, Deployment stored, Dictiona
     {
         _written[record.Id] = record;
         var cluster = _written.GetValueOrDefault(view.Cluster?.Id ?? "") as Cluster ?? view.Cluster;
-        if (record is Service service && Sites.GuardedEntrances.After(view, cluster, service) is { } changed)
+        if (record is Service service && GuardedEntrances.After(view, cluster, service) is { } changed)
         {
             _written[changed.Id] = changed;
         }

@@ -1,8 +1,9 @@
 using Swarm.Manager.Control;
-using Swarm.Manager.Dependencies;
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Scaling;
-using Swarm.Manager.Updates;
+using Swarm.Manager.Features.Dependencies;
+using Swarm.Manager.Features.Scaling;
+using Swarm.Manager.Features.Updates;
+using Swarm.Manager.History;
+using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 
 namespace Swarm.Manager.Deployments.Steps;
@@ -10,7 +11,7 @@ namespace Swarm.Manager.Deployments.Steps;
 /// <summary>Gives a service the spec that its step has staged.</summary>
 internal static class StepChange
 {
-    /// <exception cref="Requests.ControlException">The spec no longer suits the cluster, and nothing was changed.</exception>
+    /// <exception cref="Manager.Control.Requests.ControlException">The spec no longer suits the cluster, and nothing was changed.</exception>
     internal static void Apply(DeploymentPass pass, DeploymentStep step)
     {
         var (before, isRollback) = (pass.ServiceOf(step), pass.Deployment.Kind == DeploymentKind.Rollback);

@@ -1,6 +1,7 @@
-using Swarm.Manager.Checkups;
+using Swarm.Manager.Deployments.Records;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Operations.Checkups;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Store;
 

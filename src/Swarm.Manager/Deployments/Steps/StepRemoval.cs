@@ -1,5 +1,5 @@
 using Swarm.Manager.Control;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Model.Templates;
 

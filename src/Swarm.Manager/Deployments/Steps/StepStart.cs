@@ -1,7 +1,8 @@
 using Swarm.Manager.Control;
-using Swarm.Manager.Dependencies;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Deployments.Records;
+using Swarm.Manager.Features.Dependencies;
+using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 
 namespace Swarm.Manager.Deployments.Steps;

@@ -1,7 +1,8 @@
 using Swarm.Manager.Control;
-using Swarm.Manager.Dependencies;
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Features.Dependencies;
+using Swarm.Manager.History;
+using Swarm.Manager.Orchestration.Rollout;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
 namespace Swarm.Manager.Deployments.Steps;

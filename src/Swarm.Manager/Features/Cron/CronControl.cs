@@ -1,9 +1,8 @@
-using Swarm.Manager.Requests;
-using Swarm.Manager.Timing;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Cron;
+namespace Swarm.Manager.Features.Cron;
 
 /// <summary>The schedule of a service, as users see it.</summary>
 /// <param name="Settings"><c>null</c> if the labels are invalid.</param>

@@ -1,9 +1,8 @@
 using Swarm.Manager.Loops;
-using Swarm.Manager.Timing;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Cron;
+namespace Swarm.Manager.Features.Cron;
 
 /// <summary>
 /// Starts and ends the runs of services with a schedule. A run, its entry in the history and the time up to which the

@@ -1,8 +1,7 @@
-using Swarm.Manager.Timing;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Cron;
+namespace Swarm.Manager.Features.Cron;
 
 /// <summary>One decision about the runs of one service. <see cref="Service"/> is the record to write.</summary>
 internal sealed class CronPass

@@ -1,9 +1,10 @@
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Migrations;
+using Swarm.Manager.Orchestration.Rollout;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Cron;
+namespace Swarm.Manager.Features.Cron;
 
 /// <summary>What a run is: an iteration of a job, or a forced update of any other service.</summary>
 internal static class CronRuns
@@ -94,7 +95,7 @@ internal static class CronRuns
     }
 
     private static (CronRunState, string) OutcomeWithoutTasks(Service service) =>
-        Timing.CronSettings.WhyEmpty(service.Spec) is { } reason
+        Manager.Features.Cron.CronSettings.WhyEmpty(service.Spec) is { } reason
             ? (CronRunState.Skipped, reason)
             : (CronRunState.Failed, "no node is suitable");
 

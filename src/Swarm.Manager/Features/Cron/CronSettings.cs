@@ -1,8 +1,9 @@
 using System.Globalization;
 using Cronos;
+using Swarm.Manager.Labels;
 using Swarm.Model;
 
-namespace Swarm.Manager.Timing;
+namespace Swarm.Manager.Features.Cron;
 
 /// <summary>What happens if a run is due while the previous one has not ended.</summary>
 public enum CronOverlap

@@ -1,9 +1,9 @@
 using Swarm.Manager.Loops;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Dependencies;
+namespace Swarm.Manager.Features.Dependencies;
 
 /// <summary>
 /// Delays the first tasks of a revision, or of a job's iteration, until its dependencies (<see cref="DependencyLabel"/>) are met. That

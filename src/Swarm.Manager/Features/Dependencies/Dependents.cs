@@ -2,7 +2,7 @@ using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Dependencies;
+namespace Swarm.Manager.Features.Dependencies;
 
 /// <summary>Finds the services that depend on another, so that a loop can reconsider them when it changes.</summary>
 internal static class Dependents

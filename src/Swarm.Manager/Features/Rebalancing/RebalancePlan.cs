@@ -1,11 +1,11 @@
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling;
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Rebalancing;
+namespace Swarm.Manager.Features.Rebalancing;
 
 /// <summary>A running task that should move to another node.</summary>
 /// <param name="Task">The running task.</param>

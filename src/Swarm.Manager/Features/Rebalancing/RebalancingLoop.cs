@@ -2,7 +2,7 @@ using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Rebalancing;
+namespace Swarm.Manager.Features.Rebalancing;
 
 /// <summary>
 /// Rebalances services that request it (<see cref="RebalanceLabel"/>) some time after nodes were added, removed or

@@ -1,12 +1,12 @@
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling;
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Rebalancing;
+namespace Swarm.Manager.Features.Rebalancing;
 
 /// <summary>
 /// Determines which tasks to move so that others fit on their only nodes. For its own waiting tasks, the service that is rebalanced

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
-using Swarm.Manager.Load;
 using Swarm.Manager.Loops;
+using Swarm.Manager.Operations.Load;
 using Swarm.Model;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Scaling;
+namespace Swarm.Manager.Features.Scaling;
 
 /// <summary>
 /// Changes the replicas of services that have a <see cref="ScaleRule"/>. It runs on every manager and acts on the leader. Its

@@ -1,10 +1,10 @@
-using Swarm.Manager.Load;
 using Swarm.Manager.Loops;
+using Swarm.Manager.Operations.Load;
 using Swarm.Model;
 using Swarm.Store;
 using static System.FormattableString;
 
-namespace Swarm.Manager.Scaling;
+namespace Swarm.Manager.Features.Scaling;
 
 /// <summary>The number of replicas that one measurement calls for.</summary>
 internal sealed record ScaleDemand(ulong Replicas, string Reason)

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Swarm.Manager.Timing;
+using Swarm.Manager.Labels;
 using Swarm.Model;
 using Swarm.Model.Templates;
 
-namespace Swarm.Manager.Scaling;
+namespace Swarm.Manager.Features.Scaling;
 
 /// <summary>Parses the labels `swarm.scale` and `swarm.scale.*` of a service.</summary>
 internal static partial class ScaleLabels

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Swarm.Model;
 
-namespace Swarm.Manager.Scaling;
+namespace Swarm.Manager.Features.Scaling;
 
 public enum ScaleMetric
 {

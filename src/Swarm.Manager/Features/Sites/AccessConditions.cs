@@ -1,8 +1,8 @@
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>Says where a service with <see cref="AccessLabels"/> is closed to everybody, or has kept what would be refused today.</summary>
 internal static class AccessConditions

@@ -1,8 +1,8 @@
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>Refuses <see cref="AccessLabels"/> that would not be enforced, and applies <see cref="Protection"/> to the store.</summary>
 internal static class AccessRules

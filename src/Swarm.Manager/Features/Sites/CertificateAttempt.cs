@@ -2,13 +2,13 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Sites.Acme;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Sites.Acme;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>
 /// One attempt to get a certificate for a host. Each step is stored, so that the next attempt, of any leader, continues it.

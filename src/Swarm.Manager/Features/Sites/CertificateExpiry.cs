@@ -1,7 +1,7 @@
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>Reports the certificates of sites and services that end soon, and that nothing replaces.</summary>
 internal static class CertificateExpiry

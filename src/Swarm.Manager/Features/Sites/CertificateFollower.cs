@@ -1,11 +1,13 @@
-using Swarm.Manager.Dependencies;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Dependencies;
+using Swarm.Manager.History;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Migrations;
+using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>Restarts the services that mount a certificate from ACME with its successor (docs/reference/sites.md).</summary>
 internal sealed class CertificateFollower : ControlLoop

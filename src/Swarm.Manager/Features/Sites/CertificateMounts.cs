@@ -1,10 +1,10 @@
-using Swarm.Manager.Requests;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.History;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>Finds the certificates from ACME that services mount as secrets, and those that replace them.</summary>
 internal static class CertificateMounts

@@ -1,8 +1,8 @@
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>Decides from one view which certificates to request and which to delete.</summary>
 internal sealed class CertificatePlan(StoreView view, DateTimeOffset now)

@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>
 /// Brings a failed order forward when a visitor arrives, which suggests that its name now leads to the cluster. Anybody can send a

@@ -1,7 +1,7 @@
-using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>
 /// Paces the orders that replace one certificate of the user's own, whose hosts all become due at once. It counts stored certificates and

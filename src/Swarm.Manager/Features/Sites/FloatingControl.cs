@@ -1,14 +1,14 @@
 using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
-using Swarm.Manager.Exec;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Operations.Exec;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>Asks the nodes about floating addresses. They choose the holder among themselves, so the store does not know it.</summary>
 public sealed class FloatingControl(IObjectStore store, INodeWorkClient client, TimeProvider time)

@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>What the nodes do with one floating address.</summary>
 /// <param name="Nodes">The nodes that are not down, ordered by name. The state of one that did not answer is <c>null</c>.</param>

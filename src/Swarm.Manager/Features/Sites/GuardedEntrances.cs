@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>Keeps <see cref="Cluster.GuardedEntrances"/>, in the transactions that change services.</summary>
 internal static class GuardedEntrances

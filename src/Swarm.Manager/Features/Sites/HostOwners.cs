@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>A service with one of its addresses.</summary>
 internal sealed record HostUser(Service Service, SiteAddress Address)

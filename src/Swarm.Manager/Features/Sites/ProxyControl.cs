@@ -3,11 +3,11 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>Implements the requests of an administrator that concern the HTTP proxy.</summary>
 public sealed class ProxyControl(IObjectStore store, TimeProvider time)

@@ -1,12 +1,12 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Sites.Acme;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Sites.Acme;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>
 /// Asks the CA when to renew each certificate (RFC 9773), which is early if it will be revoked. Only the chosen times are stored, so a

@@ -1,4 +1,4 @@
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>
 /// Spaces the attempts for one name. Let's Encrypt allows five failed validations an hour, and pauses a name that keeps failing more

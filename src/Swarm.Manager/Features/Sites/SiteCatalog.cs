@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.History;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>Reads the sites of the HTTP proxy from the store.</summary>
 internal static class SiteCatalog

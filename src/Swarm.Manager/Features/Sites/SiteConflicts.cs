@@ -1,8 +1,8 @@
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>Checks that sites have their addresses to themselves, and the proxy its ports.</summary>
 internal static class SiteConflicts

@@ -1,9 +1,9 @@
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>
 /// Keeps a service from taking a path of another stack's site, or from mounting its key, without that stack's consent

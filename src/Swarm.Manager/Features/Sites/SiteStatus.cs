@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>The state of one address of a site, for users.</summary>
 /// <param name="Tasks">Number of tasks that get requests.</param>

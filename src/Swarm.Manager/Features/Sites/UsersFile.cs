@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using System.Text;
 using System.Text.RegularExpressions;
-using Swarm.Engine.Configuration;
+using Swarm.Linux;
 using Swarm.Model;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>Reads the secret of a private site, which has lines of `name:password`. No message quotes any of it.</summary>
 internal static partial class UsersFile

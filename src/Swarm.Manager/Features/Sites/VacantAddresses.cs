@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Sites;
+namespace Swarm.Manager.Features.Sites;
 
 /// <summary>
 /// Finds the private addresses whose service is gone, and whose visitors would now reach a site without that protection. Both may well

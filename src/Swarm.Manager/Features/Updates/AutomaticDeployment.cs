@@ -1,12 +1,12 @@
-using Swarm.Manager.Dependencies;
-using Swarm.Manager.Deployments;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Timing;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Deployments.Records;
+using Swarm.Manager.Features.Dependencies;
+using Swarm.Manager.Labels;
+using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Updates;
+namespace Swarm.Manager.Features.Updates;
 
 /// <summary>Makes a deployment of the automatic update of a service that waits for jobs, so that they run first.</summary>
 internal static class AutomaticDeployment

@@ -1,4 +1,4 @@
-namespace Swarm.Manager.Updates;
+namespace Swarm.Manager.Features.Updates;
 
 /// <summary>A manager's access to registries other than the cluster's.</summary>
 public interface IOutsideRegistries

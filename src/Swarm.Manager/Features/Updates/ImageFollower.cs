@@ -1,14 +1,14 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
-using Swarm.Manager.Deployments;
-using Swarm.Manager.Images;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Timing;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Deployments.Records;
+using Swarm.Manager.Labels;
+using Swarm.Manager.Operations.Images;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Updates;
+namespace Swarm.Manager.Features.Updates;
 
 /// <summary>
 /// Checks the tags of services and starts their updates. Any manager can do so: the decision is one write to the service,

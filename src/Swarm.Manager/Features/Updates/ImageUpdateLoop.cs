@@ -1,12 +1,12 @@
 using Microsoft.Extensions.Logging;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Labels;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Registry;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Timing;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Updates;
+namespace Swarm.Manager.Features.Updates;
 
 /// <summary>
 /// Checks tags and renews credentials when they are due. Runs on the leader. It is no control loop, because it waits for

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
-using Swarm.Manager.Images;
+using Swarm.Manager.Labels;
+using Swarm.Manager.Operations.Images;
 using Swarm.Manager.Registry;
-using Swarm.Manager.Timing;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Updates;
+namespace Swarm.Manager.Features.Updates;
 
 /// <summary>The image that a tag means now.</summary>
 /// <param name="Image">The tag with a digest.</param>

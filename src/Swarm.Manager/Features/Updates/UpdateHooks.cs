@@ -1,12 +1,12 @@
 using System.Net;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Rpc.Images;
 using Swarm.Security.Audit;
 using Swarm.Security.Strangers;
 using Swarm.Store;
 
-namespace Swarm.Manager.Updates;
+namespace Swarm.Manager.Features.Updates;
 
 /// <summary>Answers the webhooks that nodes pass on.</summary>
 public sealed class UpdateHooks(ImageFollower follower, AuditTrail audit, TimeProvider time) : IUpdateHooks

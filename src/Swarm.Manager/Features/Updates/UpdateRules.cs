@@ -1,8 +1,10 @@
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Timing;
+using Swarm.Manager.History;
+using Swarm.Manager.Labels;
+using Swarm.Manager.Migrations;
+using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 
-namespace Swarm.Manager.Updates;
+namespace Swarm.Manager.Features.Updates;
 
 public enum TagOutcome
 {

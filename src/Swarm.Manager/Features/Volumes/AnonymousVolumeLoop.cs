@@ -2,7 +2,7 @@ using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes;
+namespace Swarm.Manager.Features.Volumes;
 
 /// <summary>Gives each anonymous volume that a service keeps a record, by which it is treated like a named one from then on.</summary>
 internal sealed class AnonymousVolumeLoop : ControlLoop

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using Swarm.Model;
 using Swarm.Model.Templates;
 
-namespace Swarm.Manager.Volumes;
+namespace Swarm.Manager.Features.Volumes;
 
 /// <summary>An anonymous volume of a service, and the node on which it was seen.</summary>
 internal sealed record AnonymousVolume(string Name, string NodeId, AnonymousMount Mount);

@@ -2,7 +2,7 @@ using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes;
+namespace Swarm.Manager.Features.Volumes;
 
 /// <summary>Finds the data that the cluster cannot move, and that no record of a volume covers.</summary>
 internal static class FixedData

@@ -2,7 +2,7 @@ using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Rpc.Volumes;
 
-namespace Swarm.Manager.Volumes;
+namespace Swarm.Manager.Features.Volumes;
 
 /// <summary>Says which volumes have nothing that a task could not also get on another node. They never keep it from starting.</summary>
 internal static class UnwrittenVolumes

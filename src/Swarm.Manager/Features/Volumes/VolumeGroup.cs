@@ -1,6 +1,6 @@
 using Swarm.Model;
 
-namespace Swarm.Manager.Volumes;
+namespace Swarm.Manager.Features.Volumes;
 
 /// <summary>Volumes and slots that must be on one node, because slots share a volume or have several.</summary>
 /// <param name="Users">A prototype of each slot's task.</param>

@@ -3,7 +3,7 @@ using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes;
+namespace Swarm.Manager.Features.Volumes;
 
 /// <summary>Relates the tasks of one view to the records of their volumes.</summary>
 internal sealed class VolumeMap(StoreView view)

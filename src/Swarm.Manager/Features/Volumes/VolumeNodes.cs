@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
-using Swarm.Manager.Exec;
+using Swarm.Manager.Operations.Exec;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Volumes;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes;
+namespace Swarm.Manager.Features.Volumes;
 
 /// <summary>What a node has answered about its volumes.</summary>
 /// <param name="Error">Why there is no answer, or <c>null</c>.</param>

@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes;
+namespace Swarm.Manager.Features.Volumes;
 
 /// <summary>What is happening to a volume. The first that applies counts.</summary>
 internal enum VolumePhase

@@ -2,7 +2,7 @@ using Swarm.Model;
 using Swarm.Rpc.Volumes;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes;
+namespace Swarm.Manager.Features.Volumes;
 
 /// <summary>A copy of a volume on a node, as users see it (docs/reference/volumes.md).</summary>
 /// <param name="State">current, moving, switching, away, missing, unclear, standby, candidate, diverged, aside or local.</param>

@@ -1,7 +1,7 @@
 using Swarm.Manager.Loops;
 using Swarm.Model;
 
-namespace Swarm.Manager.Volumes;
+namespace Swarm.Manager.Features.Volumes;
 
 /// <summary>Says in the same words everywhere what is happening to a volume.</summary>
 internal static class VolumeTexts

@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Model.Templates;
 
-namespace Swarm.Manager.Volumes;
+namespace Swarm.Manager.Features.Volumes;
 
 /// <summary>Tells the author of a spec where its volumes do not behave as it may suggest.</summary>
 public static class VolumeWarnings

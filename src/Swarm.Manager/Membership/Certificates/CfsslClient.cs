@@ -7,9 +7,9 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Swarm.Linux;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 
-namespace Swarm.Manager.Certificates;
+namespace Swarm.Manager.Membership.Certificates;
 
 /// <summary>
 /// Forwards certificate signing requests to external CAs through CFSSL's sign endpoint, like SwarmKit: a JSON POST over

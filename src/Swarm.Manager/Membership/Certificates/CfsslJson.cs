@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Swarm.Manager.Certificates;
+namespace Swarm.Manager.Membership.Certificates;
 
 /// <summary>Request to CFSSL's sign endpoint (doc/api/endpoint_sign.txt in cloudflare/cfssl).</summary>
 internal sealed record CfsslRequest(

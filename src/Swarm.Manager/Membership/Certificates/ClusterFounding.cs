@@ -2,9 +2,12 @@ using System.Collections.Immutable;
 using Swarm.Manager.Allocation;
 using Swarm.Model;
 using Swarm.Security;
+using Swarm.Security.Certificates;
+using Swarm.Security.Keys;
+using Swarm.Security.Tokens;
 using Swarm.Store;
 
-namespace Swarm.Manager.Certificates;
+namespace Swarm.Manager.Membership.Certificates;
 
 /// <summary>Options of <c>swarm init</c>.</summary>
 /// <param name="Address">The host:port at which other managers reach this one.</param>

@@ -1,7 +1,7 @@
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 
-namespace Swarm.Manager.Certificates;
+namespace Swarm.Manager.Membership.Certificates;
 
 /// <summary>Reads the root CAs from the cluster's record: one, or two during a rotation.</summary>
 public static class ClusterRoots

@@ -2,10 +2,10 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Certificates;
+namespace Swarm.Manager.Membership.Certificates;
 
 /// <summary>
 /// The TLS certificate with which this manager serves the registry or the web page, issued by the cluster's root CA. It is replaced

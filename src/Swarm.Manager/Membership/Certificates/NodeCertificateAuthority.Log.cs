@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Swarm.Model;
 
-namespace Swarm.Manager.Certificates;
+namespace Swarm.Manager.Membership.Certificates;
 
 internal static partial class NodeCertificateAuthorityLog
 {

@@ -2,15 +2,15 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
-using Swarm.Manager.Membership;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Certificates;
 using Swarm.Rpc.Dispatch;
-using Swarm.Security;
+using Swarm.Security.Certificates;
+using Swarm.Security.Tokens;
 using Swarm.Store;
 
-namespace Swarm.Manager.Certificates;
+namespace Swarm.Manager.Membership.Certificates;
 
 /// <summary>
 /// Issues node certificates with the cluster's root CA (during a rotation, with the new one) or through its external

@@ -1,10 +1,9 @@
-using Swarm.Manager.Membership;
 using Swarm.Model;
 using Swarm.Rpc.Hosting;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Certificates;
+namespace Swarm.Manager.Membership.Certificates;
 
 /// <summary>
 /// Decides from this manager's replica whether a calling node was removed or demoted. The replica may lag, so a

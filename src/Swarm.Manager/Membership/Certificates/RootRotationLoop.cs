@@ -1,9 +1,10 @@
 using Microsoft.Extensions.Logging;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
+using Swarm.Security.Tokens;
 using Swarm.Store;
 
-namespace Swarm.Manager.Certificates;
+namespace Swarm.Manager.Membership.Certificates;
 
 /// <summary>
 /// Completes a root CA rotation once every node has a certificate issued by the new root. Runs on the leader. All its

@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 
-namespace Swarm.Manager.Certificates;
+namespace Swarm.Manager.Membership.Certificates;
 
 /// <summary>A root CA provided by the user (PEM). Both strings are empty if there is none.</summary>
 /// <param name="Key">Private key; empty if an external CA holds it.</param>

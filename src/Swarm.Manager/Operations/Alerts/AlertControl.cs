@@ -1,8 +1,8 @@
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Alerts;
+namespace Swarm.Manager.Operations.Alerts;
 
 /// <summary>Serves the commands of `swarm alert`. No error repeats an invalid argument, because that may be a misplaced URL.</summary>
 internal sealed class AlertControl(IObjectStore store, TimeProvider time)

@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Alerts;
+namespace Swarm.Manager.Operations.Alerts;
 
 /// <summary>Records the cluster's failures as alerts, and lets a <see cref="Courier"/> for each receiver deliver them.</summary>
 internal sealed class AlertLoop(IObjectStore store, AlertSender sender, ConditionBoard conditions, TimeProvider time)

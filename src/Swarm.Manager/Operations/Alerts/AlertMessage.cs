@@ -4,7 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Swarm.Model;
 
-namespace Swarm.Manager.Alerts;
+namespace Swarm.Manager.Operations.Alerts;
 
 /// <summary>Writes alerts in the format of a receiver.</summary>
 /// <param name="Alerts">Each has a notice.</param>

@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Alerts;
+namespace Swarm.Manager.Operations.Alerts;
 
 /// <summary>Compares the recorded alerts with the present failures, and decides what is news.</summary>
 internal sealed class AlertRound(StoreView view, Alerting record, IReadOnlyList<Failure> failures, DateTimeOffset now)

@@ -4,7 +4,7 @@ using System.Text;
 using Swarm.Linux;
 using Swarm.Model;
 
-namespace Swarm.Manager.Alerts;
+namespace Swarm.Manager.Operations.Alerts;
 
 /// <param name="Reason">Continues a sentence about the receiver. It quotes neither the URL nor the response, which may have it.</param>
 internal sealed record Refusal(string Reason, TimeSpan RetryAfter = default)

@@ -1,12 +1,12 @@
-using Swarm.Manager.Checkups;
+using Swarm.Manager.Features.Sites;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Features.Volumes.Moves;
 using Swarm.Manager.Inventory;
-using Swarm.Manager.Sites;
-using Swarm.Manager.Volumes;
-using Swarm.Manager.Volumes.Moves;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Alerts;
+namespace Swarm.Manager.Operations.Alerts;
 
 /// <summary>Finds the nodes that are down, and the conditions that are failures.</summary>
 internal static class ClusterFailures

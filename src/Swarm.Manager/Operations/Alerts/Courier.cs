@@ -2,7 +2,7 @@ using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Alerts;
+namespace Swarm.Manager.Operations.Alerts;
 
 /// <summary>Delivers to one receiver, one request at a time and in the background.</summary>
 internal sealed class Courier(IObjectStore store, AlertSender sender, AlertReceiver addressee, TimeProvider time)

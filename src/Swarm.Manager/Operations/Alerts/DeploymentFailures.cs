@@ -1,9 +1,9 @@
-using Swarm.Manager.Checkups;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Alerts;
+namespace Swarm.Manager.Operations.Alerts;
 
 /// <summary>Reports a failed deployment as one failure, which also stands for the updates of its services.</summary>
 internal static class DeploymentFailures

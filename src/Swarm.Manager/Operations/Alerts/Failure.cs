@@ -1,6 +1,7 @@
+using Swarm.Manager.Features.Sites;
 using Swarm.Model;
 
-namespace Swarm.Manager.Alerts;
+namespace Swarm.Manager.Operations.Alerts;
 
 /// <summary>Something that is wrong now. Its texts leave the cluster, so they have no output of tasks and no variables.</summary>
 internal sealed record Failure(FailureKey Key, string Text, string Remedy, Urgency Urgency = Urgency.Normal)
@@ -25,7 +26,7 @@ internal sealed record FailureKey(string Topic, string Subject, string NodeId = 
         ServiceFailures.CrashTopic,
         ServiceFailures.UpdateTopic,
         DeploymentFailures.Topic,
-        Sites.CertificateExpiry.Topic,
+        CertificateExpiry.Topic,
     ];
 
     internal string Severity => WarningTopics.Contains(Topic) ? "warning" : Critical;

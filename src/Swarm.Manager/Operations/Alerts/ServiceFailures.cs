@@ -1,11 +1,12 @@
-using Swarm.Manager.Checkups;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Operations.Checkups;
+using Swarm.Manager.Orchestration.Rollout;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Alerts;
+namespace Swarm.Manager.Operations.Alerts;
 
 /// <summary>Follows what <see cref="ServiceTrouble"/> finds. It examines only the services that a change concerns.</summary>
 internal sealed class ServiceFailures
@@ -112,7 +113,7 @@ internal sealed class ServiceFailures
     {
         var worst = slots
             .Select(slot => slot[0])
-            .Where(task => now - task.Meta.CreatedAt < Slots.LateCrashes.Calm)
+            .Where(task => now - task.Meta.CreatedAt < LateCrashes.Calm)
             .Select(task => task.EarlierEnd)
             .MaxBy(end => end?.LateCrashes);
         if (service.Job is not null || worst is not { LateCrashes: >= LateCrashCount })

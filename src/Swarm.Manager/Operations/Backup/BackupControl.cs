@@ -1,10 +1,10 @@
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Inventory;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Backup;
+namespace Swarm.Manager.Operations.Backup;
 
 /// <summary>What a backup contains, and what the user should know about its restore.</summary>
 public sealed record RestoreReport(int Services, int Networks, int Secrets, int Configs, IReadOnlyList<string> Warnings);

@@ -1,10 +1,9 @@
-using Swarm.Manager.Certificates;
 using Swarm.Manager.Membership;
-using Swarm.Model;
-using Swarm.Security;
+using Swarm.Manager.Membership.Certificates;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Backup;
+namespace Swarm.Manager.Operations.Backup;
 
 /// <summary>
 /// Turns the state of a removed node into another cluster, which shares no nodes, CA or floating addresses with the original.

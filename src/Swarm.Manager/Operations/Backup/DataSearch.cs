@@ -1,12 +1,12 @@
-using Swarm.Manager.Images;
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Inventory;
 using Swarm.Manager.Loops;
+using Swarm.Manager.Operations.Images;
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Backup;
+namespace Swarm.Manager.Operations.Backup;
 
 /// <summary>Finds <see cref="AwaitedData"/>, and the paths of machines that have joined again. Runs on the leader.</summary>
 internal sealed class DataSearch(IObjectStore store, ClusterPaths paths, TimeProvider time)

@@ -1,11 +1,11 @@
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Inventory;
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Backup;
+namespace Swarm.Manager.Operations.Backup;
 
 /// <summary>Finds the data that the services of a backup had, so that none of their tasks starts without it.</summary>
 internal sealed class RestoredData(StateBackup backup)

@@ -1,9 +1,12 @@
-using Swarm.Manager.Networks;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Allocation.Networks;
+using Swarm.Manager.Features.Dependencies;
+using Swarm.Manager.History;
+using Swarm.Manager.Migrations;
+using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Keys;
 
-namespace Swarm.Manager.Backup;
+namespace Swarm.Manager.Operations.Backup;
 
 /// <summary>
 /// Adapts the records of a backup to another cluster. Records are taken whole, so that new fields need no code here. Only
@@ -70,7 +73,7 @@ internal static class RestoredRecords
         var restored = saved with
         {
             SpecVersion = 0,
-            Admitted = Dependencies.DependencyGate.AdmittedInBackup(saved),
+            Admitted = DependencyGate.AdmittedInBackup(saved),
             RepeatedAt = 0,
             History = saved.History with { SpecVersion = 0, BaseVersion = 0 },
             Update = null,

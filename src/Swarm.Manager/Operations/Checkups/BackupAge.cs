@@ -1,6 +1,6 @@
 using Swarm.Model;
 
-namespace Swarm.Manager.Checkups;
+namespace Swarm.Manager.Operations.Checkups;
 
 /// <summary>Reports that the last backup is older than the user allows.</summary>
 internal static class BackupAge

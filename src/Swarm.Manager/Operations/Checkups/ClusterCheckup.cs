@@ -1,15 +1,15 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using Swarm.Manager.Exec;
-using Swarm.Manager.Networks;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Sites;
+using Swarm.Manager.Allocation.Networks;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Sites;
+using Swarm.Manager.Operations.Exec;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Checkups;
+namespace Swarm.Manager.Operations.Checkups;
 
 /// <param name="Node">The node's host name.</param>
 public sealed record NodeFindings(string Node, IReadOnlyList<Finding> Findings);

@@ -1,10 +1,13 @@
 using Swarm.Manager.Allocation;
+using Swarm.Manager.Features.Sites;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Features.Volumes.Moves;
 using Swarm.Manager.Inventory;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Checkups;
+namespace Swarm.Manager.Operations.Checkups;
 
 /// <summary>Finds the problems of the cluster as a whole in the store. The leader reports them as its own conditions.</summary>
 public sealed class ClusterConditions(IObjectStore store, ConditionBoard conditions, TimeProvider time)
@@ -49,15 +52,15 @@ public sealed class ClusterConditions(IObjectStore store, ConditionBoard conditi
         board.Replace("overlap", Overlaps(view));
         if (withVolumes)
         {
-            board.Replace(Volumes.VolumeConditions.Topic, Volumes.VolumeConditions.Of(view));
-            board.Replace(Volumes.Moves.DataRisks.Topic, Volumes.Moves.DataRisks.Of(view));
+            board.Replace(VolumeConditions.Topic, VolumeConditions.Of(view));
+            board.Replace(DataRisks.Topic, DataRisks.Of(view));
         }
 
         board.Replace(DataConditions.Topic, DataConditions.Of(view));
         board.Replace(KeptTasks.Topic, KeptTasks.Conditions(view));
         board.Replace("mtu", DifferentMtus(view));
         board.Replace("role", view.Nodes.Where(node => node.Spec.Role != node.Role).Select(PendingRole));
-        board.Replace(Sites.AccessConditions.Topic, Sites.AccessConditions.Of(view));
+        board.Replace(AccessConditions.Topic, AccessConditions.Of(view));
         board.Replace("site certificate", FailedOrders(view));
     }
 

@@ -1,9 +1,9 @@
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Checkups;
+namespace Swarm.Manager.Operations.Checkups;
 
 /// <summary>Finds the stacks whose last deployment has failed. A first one keeps trying, so its services speak for themselves.</summary>
 internal static class DeploymentTrouble

@@ -1,11 +1,11 @@
-using Swarm.Manager.Exec;
-using Swarm.Manager.Networks;
+using Swarm.Manager.Allocation.Networks;
+using Swarm.Manager.Operations.Exec;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Checkups;
+namespace Swarm.Manager.Operations.Checkups;
 
 /// <summary>
 /// Begins the <see cref="Encryption"/> of a cluster once all nodes have shown that they can take part, and reports what it waits for.

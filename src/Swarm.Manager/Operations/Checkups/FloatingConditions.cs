@@ -1,9 +1,9 @@
-using Swarm.Manager.Sites;
+using Swarm.Manager.Features.Sites;
 using Swarm.Model;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Checkups;
+namespace Swarm.Manager.Operations.Checkups;
 
 /// <summary>Reports floating addresses that do not work, or would not survive the loss of a node. Runs on the leader.</summary>
 public sealed class FloatingConditions(IObjectStore store, FloatingControl control, ConditionBoard conditions, TimeProvider time)

@@ -1,9 +1,9 @@
 using Swarm.Manager.Loops;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Checkups;
+namespace Swarm.Manager.Operations.Checkups;
 
 /// <summary>Reports the tasks that the cluster leaves where they are, although an operator may expect them to move.</summary>
 internal static class KeptTasks

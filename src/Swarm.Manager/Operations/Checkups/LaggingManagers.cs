@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Checkups;
+namespace Swarm.Manager.Operations.Checkups;
 
 /// <summary>Finds the managers whose nodes are ready, but which do not follow the leader's log.</summary>
 internal sealed class LaggingManagers

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
-using Swarm.Manager.Exec;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Operations.Exec;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Manager.Checkups;
+namespace Swarm.Manager.Operations.Checkups;
 
 /// <summary>Judges the paths between nodes by what all of them see. Many broken paths of one node make one finding.</summary>
 /// <param name="asked">The nodes that each node has tried to connect to.</param>

@@ -1,13 +1,13 @@
+using Swarm.Manager.Features.Rebalancing;
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Rebalancing;
 using Swarm.Manager.Scheduling;
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Checkups;
+namespace Swarm.Manager.Operations.Checkups;
 
 /// <summary>Finds the services that the loss of a node or a zone would hurt more than it must.</summary>
 internal sealed class PlacementRisks(StoreView view)

@@ -3,7 +3,7 @@ using Swarm.Model;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Checkups;
+namespace Swarm.Manager.Operations.Checkups;
 
 /// <summary>Lets each node try one published port of the next, which shows the faults that no reading of the rules can foresee.</summary>
 internal sealed class PortTrials(StoreView view, IReadOnlyList<Node> nodes)

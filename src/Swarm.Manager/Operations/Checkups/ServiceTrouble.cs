@@ -1,10 +1,10 @@
 using Swarm.Manager.Loops;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Migrations;
 using Swarm.Model;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Checkups;
+namespace Swarm.Manager.Operations.Checkups;
 
 /// <summary>Explains why a service lacks tasks, for `doctor` and `service ls`.</summary>
 internal static class ServiceTrouble

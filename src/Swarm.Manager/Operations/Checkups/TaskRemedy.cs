@@ -1,6 +1,7 @@
 using Swarm.Model;
+using Swarm.Model.Migrations;
 
-namespace Swarm.Manager.Checkups;
+namespace Swarm.Manager.Operations.Checkups;
 
 /// <summary>Chooses the remedy for a task that has failed.</summary>
 internal static class TaskRemedy

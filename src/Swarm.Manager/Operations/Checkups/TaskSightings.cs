@@ -2,7 +2,7 @@ using Swarm.Model;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Checkups;
+namespace Swarm.Manager.Operations.Checkups;
 
 /// <summary>Finds the tasks that run according to the store, but not according to their nodes.</summary>
 /// <param name="answers">The answer of each node by its id, or <c>null</c> if it gave none.</param>

@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Checkups;
+namespace Swarm.Manager.Operations.Checkups;
 
 /// <summary>Finds tasks that may be waiting for each other: their names lead to them only when they are healthy.</summary>
 internal static class WaitingMembers

@@ -1,10 +1,10 @@
 using System.Runtime.CompilerServices;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Exec;
+namespace Swarm.Manager.Operations.Exec;
 
 /// <summary>Relays the files of `cp` between a client and the container of a task on any node.</summary>
 internal sealed class TaskArchives(IObjectStore store, INodeWorkClient client)

@@ -1,11 +1,11 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Manager.Exec;
+namespace Swarm.Manager.Operations.Exec;
 
 /// <summary>
 /// A command in the container of a task on any node, whose streams are relayed by this manager. Can be started once.

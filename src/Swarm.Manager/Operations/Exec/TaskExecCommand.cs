@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Swarm.Manager.Exec;
+namespace Swarm.Manager.Operations.Exec;
 
 /// <summary>A command to run in a task's container.</summary>
 public sealed record TaskExecCommand

@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Security.Cryptography;
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Requests;
 using Swarm.Model;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Exec;
+namespace Swarm.Manager.Operations.Exec;
 
 /// <summary>Runs commands in the containers of tasks on any node.</summary>
 public sealed class TaskExecs(IObjectStore store, INodeWorkClient client)

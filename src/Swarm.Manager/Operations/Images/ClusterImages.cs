@@ -1,13 +1,12 @@
-using Swarm.Manager.Exec;
+using Swarm.Manager.Operations.Exec;
 using Swarm.Manager.Registry;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Images;
 using Swarm.Rpc.Work;
-using Swarm.Security;
 using Swarm.Store;
 
-namespace Swarm.Manager.Images;
+namespace Swarm.Manager.Operations.Images;
 
 /// <summary>Finds images on the nodes of the cluster.</summary>
 /// <param name="ownImage">Finds an image on this node, given its name.</param>

@@ -1,12 +1,12 @@
-using Swarm.Manager.Exec;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Volumes;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Operations.Exec;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Images;
+namespace Swarm.Manager.Operations.Images;
 
 /// <summary>Asks the nodes which sources of mounts they have.</summary>
 internal sealed class ClusterPaths(IObjectStore store, INodeWorkClient client)

@@ -1,11 +1,11 @@
-using Swarm.Manager.Exec;
 using Swarm.Manager.Inventory;
+using Swarm.Manager.Operations.Exec;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Images;
+namespace Swarm.Manager.Operations.Images;
 
 /// <summary>The result of a node that was asked to remove what it does not use.</summary>
 /// <param name="Error">Why the node removed nothing, or stopped early. Empty if it succeeded.</param>

@@ -1,6 +1,6 @@
 using Swarm.Rpc.Work;
 
-namespace Swarm.Manager.Load;
+namespace Swarm.Manager.Operations.Load;
 
 /// <summary>What a node or a task uses.</summary>
 /// <param name="Cpus">Average number of busy processors since the previous measurement; <c>null</c> if there was none.</param>

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
-using Swarm.Manager.Exec;
+using Swarm.Manager.Operations.Exec;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Load;
+namespace Swarm.Manager.Operations.Load;
 
 /// <summary>
 /// Asks the nodes for their counters, and converts consecutive answers to rates. Each user has a probe of its own, which

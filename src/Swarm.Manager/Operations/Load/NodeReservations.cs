@@ -3,7 +3,7 @@ using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Load;
+namespace Swarm.Manager.Operations.Load;
 
 /// <summary>Tells users how much of a node is reserved, as the scheduler counts it.</summary>
 internal static class NodeReservations

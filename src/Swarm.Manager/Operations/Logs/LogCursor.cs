@@ -1,6 +1,6 @@
 using Swarm.Rpc.Work;
 
-namespace Swarm.Manager.Logs;
+namespace Swarm.Manager.Operations.Logs;
 
 /// <summary>
 /// The place up to which a task's log was received: the first line with the latest time, and the number of lines from there on. Asking a

@@ -4,7 +4,7 @@ using Swarm.Model;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Logs;
+namespace Swarm.Manager.Operations.Logs;
 
 /// <summary>
 /// Merges the lines that log pumps deliver after the existing ones, and starts a pump for each new task.

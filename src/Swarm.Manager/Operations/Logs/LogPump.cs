@@ -1,12 +1,12 @@
 using System.Text;
 using System.Threading.Channels;
-using Swarm.Manager.Exec;
+using Swarm.Manager.Operations.Exec;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Logs;
+namespace Swarm.Manager.Operations.Logs;
 
 /// <summary>
 /// Fetches the log of one task from its node, a few batches ahead of the reader. When following, it reconnects to nodes

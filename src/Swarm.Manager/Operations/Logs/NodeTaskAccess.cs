@@ -1,11 +1,13 @@
-using Swarm.Manager.Exec;
-using Swarm.Manager.Images;
-using Swarm.Manager.Load;
-using Swarm.Manager.Networks;
+using Swarm.Manager.Allocation.Networks;
+using Swarm.Manager.Features.Sites;
+using Swarm.Manager.Features.Volumes.Moves;
+using Swarm.Manager.Operations.Exec;
+using Swarm.Manager.Operations.Images;
+using Swarm.Manager.Operations.Load;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Logs;
+namespace Swarm.Manager.Operations.Logs;
 
 /// <summary>
 /// Gives managers access to tasks on the nodes of the cluster, and to the networks and images there.
@@ -21,7 +23,7 @@ public sealed class NodeTaskAccess(
     /// <inheritdoc cref="ManagerLoops.Volumes"/>
     public Rpc.Volumes.VolumeDialer? VolumeDialer { get; init; }
 
-    public Volumes.Moves.VolumeControl Volumes => new(store, VolumeDialer, time);
+    public VolumeControl Volumes => new(store, VolumeDialer, time);
 
     internal Registry.ContentHandover? Handover { get; init; }
 
@@ -38,7 +40,7 @@ public sealed class NodeTaskAccess(
 
     public Monitoring.ClusterAudit Audit => new(store, client);
 
-    public Sites.FloatingControl Floating => new(store, client, time);
+    public FloatingControl Floating => new(store, client, time);
 
     public NetworkCheck Networks => new(store, client);
 

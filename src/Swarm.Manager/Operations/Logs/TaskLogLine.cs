@@ -1,6 +1,6 @@
 using Swarm.Model;
 
-namespace Swarm.Manager.Logs;
+namespace Swarm.Manager.Operations.Logs;
 
 /// <summary>A line written by a task, or a notice from Swarm about missing lines.</summary>
 /// <param name="TimeText">Timestamp as formatted by the node; empty for a notice.</param>

@@ -3,7 +3,7 @@ using Swarm.Model;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Logs;
+namespace Swarm.Manager.Operations.Logs;
 
 /// <summary>
 /// Reads the logs of a service or a task from all nodes involved. Existing lines are sorted by time, later ones are

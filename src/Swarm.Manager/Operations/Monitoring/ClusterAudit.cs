@@ -1,11 +1,11 @@
-using Swarm.Manager.Exec;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Operations.Exec;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Monitoring;
+namespace Swarm.Manager.Operations.Monitoring;
 
 /// <param name="Node">The node's host name.</param>
 /// <param name="Problem">Why its records are missing, or <c>null</c> if it has answered.</param>

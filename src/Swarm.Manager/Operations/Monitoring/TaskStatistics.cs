@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Monitoring;
+namespace Swarm.Manager.Operations.Monitoring;
 
 /// <summary>
 /// Counts what happens to tasks, from the commits that this manager applies. Durations are differences between the times of

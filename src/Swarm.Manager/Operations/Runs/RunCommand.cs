@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Swarm.Model;
 
-namespace Swarm.Manager.Runs;
+namespace Swarm.Manager.Operations.Runs;
 
 /// <summary>What `service run` changes in the container of a service. An empty value keeps the service's.</summary>
 internal sealed record RunCommand

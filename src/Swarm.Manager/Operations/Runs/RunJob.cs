@@ -1,12 +1,13 @@
 using Swarm.Manager.Control;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Volumes;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Orchestration.Rollout;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Runs;
+namespace Swarm.Manager.Operations.Runs;
 
 /// <summary>The records for one command of `service run`: a temporary job, and its only task, which waits for the client.</summary>
 internal sealed record RunJob(Service Job, SwarmTask Task)
@@ -24,7 +25,7 @@ internal sealed record RunJob(Service Job, SwarmTask Task)
     internal static RunJob Of(StoreView view, Service origin, RunCommand command, IdSource ids, DateTimeOffset now)
     {
         Check(view, origin);
-        var own = Slots.TaskFactory.SpecOf(origin.Spec);
+        var own = Orchestration.Slots.TaskFactory.SpecOf(origin.Spec);
         var spec = command.Image?.ApplyTo(own) ?? own;
         var (id, taskId, place) = (ids.NextId(), ids.NextId(), RunPlace.Of(view, origin, spec.Placement));
         var labels = origin.Spec.Annotations.Labels;

@@ -1,12 +1,12 @@
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Requests;
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Runs;
+namespace Swarm.Manager.Operations.Runs;
 
 /// <summary>Where a command of `service run` finds the data of its service.</summary>
 /// <param name="Node"><c>null</c> leaves the choice to the scheduler, which also locates volumes that have no record yet.</param>

@@ -1,10 +1,11 @@
 using Swarm.Manager.Control;
-using Swarm.Manager.Exec;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Operations.Exec;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Runs;
+namespace Swarm.Manager.Operations.Runs;
 
 /// <summary>
 /// Leads one command of `service run` through its life, on the manager that serves its client. The node creates the container, the
@@ -150,7 +151,7 @@ internal sealed class ServiceRun(IObjectStore store, TaskExecs execs, SwarmTask 
         {
             using var watch = store.Watch();
             var task = watch.Start.Tasks.Find(created.Id);
-            if (task is null || !Volumes.VolumeMap.IsActive(task) || isReached(task.Status))
+            if (task is null || !VolumeMap.IsActive(task) || isReached(task.Status))
             {
                 return task;
             }

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 
-namespace Swarm.Manager.Tracing;
+namespace Swarm.Manager.Operations.Tracing;
 
 /// <summary>
 /// Encodes an ExportTraceServiceRequest in the wire format of Protocol Buffers. The field numbers are those of

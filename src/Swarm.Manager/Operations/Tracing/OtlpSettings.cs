@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Swarm.Manager.Tracing;
+namespace Swarm.Manager.Operations.Tracing;
 
 /// <summary>Where traces are sent, according to the environment variables of OpenTelemetry's specification.</summary>
 public sealed class OtlpSettings

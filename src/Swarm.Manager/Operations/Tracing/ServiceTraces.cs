@@ -3,7 +3,7 @@ using Swarm.Manager.Control;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Tracing;
+namespace Swarm.Manager.Operations.Tracing;
 
 /// <summary>
 /// Derives traces from commits: one for each change of a service, with a span for each task that it starts and for each state

@@ -6,7 +6,7 @@ using Swarm.Linux;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Tracing;
+namespace Swarm.Manager.Operations.Tracing;
 
 /// <summary>
 /// Sends the traces of services to an OTLP/HTTP receiver. Every manager follows the commits, but only the leader sends, so a

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Swarm.Manager.Tracing;
+namespace Swarm.Manager.Operations.Tracing;
 
 /// <summary>A finished span of an OpenTelemetry trace.</summary>
 /// <param name="Trace">The key of the trace's root span.</param>

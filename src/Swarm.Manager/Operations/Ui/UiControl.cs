@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using System.Net;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Keys;
 using Swarm.Store;
 
-namespace Swarm.Manager.Ui;
+namespace Swarm.Manager.Operations.Ui;
 
 /// <summary>Implements the requests of an administrator that switch the web page on and off.</summary>
 public sealed class UiControl(IObjectStore store)

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Swarm.Model;
 
-namespace Swarm.Manager.Ui;
+namespace Swarm.Manager.Operations.Ui;
 
 /// <summary>
 /// Creates and checks the login codes and sessions of the web page. A token is its expiry and a random ID with a signature, so every

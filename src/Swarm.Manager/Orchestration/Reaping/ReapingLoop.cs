@@ -1,9 +1,9 @@
 using Swarm.Manager.Loops;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Reaping;
+namespace Swarm.Manager.Orchestration.Reaping;
 
 /// <summary>
 /// Deletes tasks that are no longer needed: removed ones once they have stopped, and history beyond the cluster's

@@ -1,7 +1,7 @@
 using Swarm.Manager.Loops;
 using Swarm.Model;
 
-namespace Swarm.Manager.Restart;
+namespace Swarm.Manager.Orchestration.Restart;
 
 /// <summary>
 /// Decides whether and when a task that ended by itself is replaced. Uses only the slot's history, so that a new leader

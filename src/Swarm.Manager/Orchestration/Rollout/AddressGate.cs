@@ -1,8 +1,8 @@
 using Swarm.Manager.Allocation;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
-namespace Swarm.Manager.Rollout;
+namespace Swarm.Manager.Orchestration.Rollout;
 
 /// <summary>Lets a stop-first handover continue on a full network, where a successor cannot be prepared before the holder stops.</summary>
 internal static class AddressGate

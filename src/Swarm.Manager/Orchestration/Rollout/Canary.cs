@@ -1,8 +1,8 @@
 using Swarm.Manager.Loops;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
-namespace Swarm.Manager.Rollout;
+namespace Swarm.Manager.Orchestration.Rollout;
 
 /// <summary>Holds an update after the slots of its <see cref="CanaryLabel"/>.</summary>
 internal static class Canary

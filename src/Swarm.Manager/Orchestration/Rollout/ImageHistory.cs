@@ -1,7 +1,7 @@
-using Swarm.Manager.Timing;
+using Swarm.Manager.Labels;
 using Swarm.Model;
 
-namespace Swarm.Manager.Rollout;
+namespace Swarm.Manager.Orchestration.Rollout;
 
 /// <summary>
 /// Records the automatic updates of a service's image. Each change is part of the write that starts, completes or rolls

@@ -1,7 +1,7 @@
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
-namespace Swarm.Manager.Rollout;
+namespace Swarm.Manager.Orchestration.Rollout;
 
 /// <summary>Decides whether the current revision of a service works. All other code reads the stored result.</summary>
 internal static class RevisionVerdict

@@ -1,8 +1,9 @@
-using Swarm.Manager.Dependencies;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Features.Dependencies;
+using Swarm.Manager.History;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
-namespace Swarm.Manager.Rollout;
+namespace Swarm.Manager.Orchestration.Rollout;
 
 /// <summary>Records each change of a service's spec, and keeps the target of its next rollback.</summary>
 internal static class Revisions

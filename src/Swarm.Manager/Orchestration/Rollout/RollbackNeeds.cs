@@ -1,12 +1,13 @@
 using Swarm.Manager.Allocation;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Scaling;
+using Swarm.Manager.History;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Scaling;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Rollout;
+namespace Swarm.Manager.Orchestration.Rollout;
 
 /// <summary>Keeps the way back open while an update has not completed.</summary>
 internal static class RollbackNeeds

@@ -1,7 +1,8 @@
-using Swarm.Manager.Slots;
+using Swarm.Manager.History;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
-namespace Swarm.Manager.Rollout;
+namespace Swarm.Manager.Orchestration.Rollout;
 
 /// <summary>
 /// Keeps the record of a service's update: begins it, says what it waits for, and ends it. All its state is in the store, so a new

@@ -1,11 +1,12 @@
+using Swarm.Manager.Features.Scaling;
+using Swarm.Manager.History;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Restart;
-using Swarm.Manager.Scaling;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Restart;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Rollout;
+namespace Swarm.Manager.Orchestration.Rollout;
 
 /// <summary>
 /// Decides whether an update has failed, because too many of its new tasks ended by themselves, or because it makes no progress. An

@@ -1,6 +1,6 @@
 using Swarm.Model;
 
-namespace Swarm.Manager.Rollout;
+namespace Swarm.Manager.Orchestration.Rollout;
 
 /// <summary>Renders Docker's status from the record of an update.</summary>
 internal static class UpdateText

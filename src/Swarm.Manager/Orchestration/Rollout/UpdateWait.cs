@@ -1,10 +1,10 @@
-using Swarm.Manager.Dependencies;
+using Swarm.Manager.Features.Dependencies;
+using Swarm.Manager.Features.Volumes.Moves;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Slots;
-using Swarm.Manager.Volumes.Moves;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
-namespace Swarm.Manager.Rollout;
+namespace Swarm.Manager.Orchestration.Rollout;
 
 /// <summary>What an update is waiting for.</summary>
 /// <param name="Text">Begins with "waiting".</param>

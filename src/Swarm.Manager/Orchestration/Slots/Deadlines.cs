@@ -1,7 +1,7 @@
-using Swarm.Manager.Timing;
+using Swarm.Manager.Labels;
 using Swarm.Model;
 
-namespace Swarm.Manager.Slots;
+namespace Swarm.Manager.Orchestration.Slots;
 
 /// <summary>The labels `swarm.update.timeout` and `swarm.drain.timeout` of a service.</summary>
 internal static class Deadlines

@@ -1,6 +1,6 @@
 using Swarm.Model;
 
-namespace Swarm.Manager.Slots;
+namespace Swarm.Manager.Orchestration.Slots;
 
 /// <summary>
 /// Counts the crashes of a slot that are too far apart for a crash loop. <see cref="SwarmTask.Restarts"/> cannot tell, because it also

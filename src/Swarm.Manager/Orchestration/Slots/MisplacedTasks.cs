@@ -2,7 +2,7 @@ using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Slots;
+namespace Swarm.Manager.Orchestration.Slots;
 
 /// <summary>
 /// Finds the tasks of a service that must leave their nodes because the nodes have changed. Tasks on paused nodes stay;

@@ -3,7 +3,7 @@ using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Slots;
+namespace Swarm.Manager.Orchestration.Slots;
 
 /// <summary>
 /// Finds tasks whose reservations no longer fit on their nodes, because a node came back with fewer resources. Nodes

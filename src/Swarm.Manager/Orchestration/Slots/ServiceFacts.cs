@@ -1,11 +1,11 @@
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Restart;
+using Swarm.Manager.Orchestration.Restart;
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Manager.Volumes;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Slots;
+namespace Swarm.Manager.Orchestration.Slots;
 
 /// <summary>Answers questions about a service and its tasks at one moment. It writes nothing, and sets no timer.</summary>
 internal class ServiceFacts(StoreView view, Service service, OvercommittedNodes overcommitted, DateTimeOffset termStart, DateTimeOffset now)

@@ -3,7 +3,7 @@ using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Slots;
+namespace Swarm.Manager.Orchestration.Slots;
 
 /// <summary>One reconciliation of one service: the changes that are decided on from its facts.</summary>
 internal sealed class ServicePass(

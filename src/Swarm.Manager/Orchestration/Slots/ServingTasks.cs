@@ -2,7 +2,7 @@ using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Slots;
+namespace Swarm.Manager.Orchestration.Slots;
 
 /// <summary>Counts the tasks that serve, before an update, a drain, a rebalance or a move stops one.</summary>
 internal static class ServingTasks

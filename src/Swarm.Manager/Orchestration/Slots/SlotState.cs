@@ -1,4 +1,4 @@
-namespace Swarm.Manager.Slots;
+namespace Swarm.Manager.Orchestration.Slots;
 
 /// <summary>What a pass has found out about a slot. Everything that the pass does to the slot follows from it.</summary>
 /// <param name="Reason">Why the holder is to leave its slot, or why it cannot yet, as shown to users.</param>

@@ -5,7 +5,7 @@ using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Slots;
+namespace Swarm.Manager.Orchestration.Slots;
 
 /// <summary>Finds the tasks that the current revision must replace. Those that would be no different may stay.</summary>
 internal sealed class SpecDrift(StoreView? view, Service service)

@@ -1,6 +1,6 @@
 using Swarm.Model;
 
-namespace Swarm.Manager.Slots;
+namespace Swarm.Manager.Orchestration.Slots;
 
 /// <summary>What a task that the cluster has stopped shows as its error. `service ps` prints the first 29 characters.</summary>
 internal static class StopReasons

@@ -1,7 +1,7 @@
 using Swarm.Manager.Loops;
 using Swarm.Model;
 
-namespace Swarm.Manager.Slots;
+namespace Swarm.Manager.Orchestration.Slots;
 
 /// <summary>Decides when a slot stops waiting for a task whose node responds, but does not get on with it.</summary>
 internal static class StuckTasks

@@ -3,7 +3,7 @@ using Swarm.Model;
 using Swarm.Model.Templates;
 using TaskStatus = Swarm.Model.TaskStatus;
 
-namespace Swarm.Manager.Slots;
+namespace Swarm.Manager.Orchestration.Slots;
 
 /// <summary>Creates the tasks of services.</summary>
 internal sealed class TaskFactory(Random random)

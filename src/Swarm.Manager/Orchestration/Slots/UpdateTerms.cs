@@ -1,6 +1,6 @@
 using Swarm.Model;
 
-namespace Swarm.Manager.Slots;
+namespace Swarm.Manager.Orchestration.Slots;
 
 /// <summary>The state and the settings of a service's latest update or rollback.</summary>
 internal sealed class UpdateTerms(Service service)

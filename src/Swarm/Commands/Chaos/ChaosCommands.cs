@@ -6,6 +6,7 @@ using Swarm.Chaos.Reports;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Stores;
 using Swarm.Chaos.Timeline;
+using Swarm.Cli.OwnCommands;
 using Swarm.Lab;
 
 namespace Swarm.Commands.Chaos;
@@ -21,7 +22,7 @@ internal static class ChaosCommands
     /// <summary>This machine does not support the scenario's faults.</summary>
     private const int Skipped = 3;
 
-    public static Command Build(Cli cli) =>
+    public static Command Build(CliContext cli) =>
         new("chaos", "Inject faults into an application or a cluster, and judge what happened")
         {
             new TestCommand(cli).Build(),
@@ -33,7 +34,7 @@ internal static class ChaosCommands
             Client(cli),
         };
 
-    private static Command Run(Cli cli)
+    private static Command Run(CliContext cli)
     {
         var scenario = Scenario();
         var seed = Seed();
@@ -53,7 +54,7 @@ internal static class ChaosCommands
     }
 
     /// <summary>Returns the exit status for a verdict, or for the reason why there is none.</summary>
-    public static async Task<int> WithVerdictAsync(Cli cli, Func<Task<Verdict>> run)
+    public static async Task<int> WithVerdictAsync(CliContext cli, Func<Task<Verdict>> run)
     {
         try
         {
@@ -76,7 +77,7 @@ internal static class ChaosCommands
         }
     }
 
-    private static Command Plan(Cli cli)
+    private static Command Plan(CliContext cli)
     {
         var scenario = Scenario();
         var seed = Seed();
@@ -100,7 +101,7 @@ internal static class ChaosCommands
         });
     }
 
-    private static Command Client(Cli cli)
+    private static Command Client(CliContext cli)
     {
         var store = new Argument<string>("STORE") { Description = "One of " + string.Join(", ", ReadyMadeClients.Names) };
         store.AcceptOnlyFromAmong([.. ReadyMadeClients.Names]);
@@ -137,6 +138,6 @@ internal static class ChaosCommands
             return [.. Enumerable.Range(0, (int)(to - from) + 1).Select(i => from + i)];
         }
 
-        throw new CommandException("--seeds must be a range such as 1..30 and cannot be combined with --seed", Cli.UsageError);
+        throw new CommandException("--seeds must be a range such as 1..30 and cannot be combined with --seed", CliContext.UsageError);
     }
 }

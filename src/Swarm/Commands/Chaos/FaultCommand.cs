@@ -3,6 +3,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using Swarm.Chaos;
 using Swarm.Chaos.OwnTests;
+using Swarm.Cli.OwnCommands;
 using Swarm.Commands.Labs;
 using Swarm.Lab;
 
@@ -12,7 +13,7 @@ namespace Swarm.Commands.Chaos;
 /// `swarm chaos fault`: applies a fault while another program runs. A second process holds the fault until its input ends. It has its
 /// own session and is no child of the first, so it undoes the fault however that one is killed.
 /// </summary>
-internal sealed class FaultCommand(Cli cli)
+internal sealed class FaultCommand(CliContext cli)
 {
     /// <summary>The exit statuses of `docker run` and env(1) for their own failure, and for a program that does not start.</summary>
     private const int Failed = 125,
@@ -88,7 +89,7 @@ internal sealed class FaultCommand(Cli cli)
         }
         catch (RunException e)
         {
-            throw new CommandException($"{e.Message}: a program follows '--'", Cli.UsageError);
+            throw new CommandException($"{e.Message}: a program follows '--'", CliContext.UsageError);
         }
     }
 

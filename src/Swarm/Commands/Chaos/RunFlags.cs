@@ -1,10 +1,11 @@
 using System.CommandLine;
 using Swarm.Chaos.Reports;
+using Swarm.Cli.OwnCommands;
 
 namespace Swarm.Commands.Chaos;
 
 /// <summary>Options that all commands with chaos runs have.</summary>
-internal sealed class RunFlags(Cli cli)
+internal sealed class RunFlags(CliContext cli)
 {
     private readonly Option<string?> _lab = new("--lab")
     {
@@ -132,7 +133,7 @@ internal sealed class RunFlags(Cli cli)
         var (asked, keeps) = (parsed.GetValue(_repeats), parsed.GetValue(_keep));
         if (asked < 1 || (asked > 1 && keeps))
         {
-            throw new CommandException("--repeats must be at least 1, and exactly 1 with --keep", Cli.UsageError);
+            throw new CommandException("--repeats must be at least 1, and exactly 1 with --keep", CliContext.UsageError);
         }
 
         return asked ?? 1;

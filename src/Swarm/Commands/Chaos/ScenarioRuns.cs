@@ -6,6 +6,7 @@ using Swarm.Chaos.Reports;
 using Swarm.Chaos.Running;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Timeline;
+using Swarm.Cli.OwnCommands;
 using Swarm.Commands.Labs;
 using Swarm.Lab;
 
@@ -44,7 +45,7 @@ internal sealed record RunSettings(
 }
 
 /// <summary>Runs scenarios, and reports to the terminal and to files.</summary>
-internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
+internal sealed class ScenarioRuns(CliContext cli, RunSettings settings)
 {
     /// <summary>Other formats than text are for programs, so everything else is written to the standard error.</summary>
     private TextWriter Progress => settings.Format == ReportFormat.Text ? cli.Out : cli.Error;
@@ -57,12 +58,12 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
     {
         if (settings.FailsFast && scenario.Stack is null)
         {
-            throw new CommandException($"{path} has no 'stack', so it is judged only in the end: omit --fail-fast", Cli.UsageError);
+            throw new CommandException($"{path} has no 'stack', so it is judged only in the end: omit --fail-fast", CliContext.UsageError);
         }
 
         if (settings.MayExit.Except(scenario.Stack?.Content.Services.Select(service => service.Key) ?? []).FirstOrDefault() is { } unknown)
         {
-            throw new CommandException($"--may-exit must name services of the stack, and '{unknown}' is none", Cli.UsageError);
+            throw new CommandException($"--may-exit must name services of the stack, and '{unknown}' is none", CliContext.UsageError);
         }
 
         scenario = scenario with
@@ -248,20 +249,23 @@ internal sealed class ScenarioRuns(Cli cli, RunSettings settings)
         {
             if (settings.IsLive)
             {
-                throw new CommandException($"{path} runs in a lab, so there is nothing to allow: omit --yes-break-it", Cli.UsageError);
+                throw new CommandException(
+                    $"{path} runs in a lab, so there is nothing to allow: omit --yes-break-it",
+                    CliContext.UsageError
+                );
             }
         }
         else if (!settings.IsLive)
         {
-            throw new CommandException($"{path} breaks containers in use: add --yes-break-it if you want that", Cli.UsageError);
+            throw new CommandException($"{path} breaks containers in use: add --yes-break-it if you want that", CliContext.UsageError);
         }
         else if (settings.Hosts.Count == 0)
         {
-            throw new CommandException("name the engines whose containers are broken: --host, once for each node", Cli.UsageError);
+            throw new CommandException("name the engines whose containers are broken: --host, once for each node", CliContext.UsageError);
         }
         else if (settings.AtOnce < 1)
         {
-            throw new CommandException("--at-once must be at least 1", Cli.UsageError);
+            throw new CommandException("--at-once must be at least 1", CliContext.UsageError);
         }
     }
 

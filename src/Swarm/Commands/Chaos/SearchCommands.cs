@@ -1,15 +1,15 @@
 using System.CommandLine;
-using Swarm.Chaos;
 using Swarm.Chaos.Checkers;
 using Swarm.Chaos.Reports;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Searching;
+using Swarm.Cli.OwnCommands;
 using Swarm.Compose.Conversion;
 using Swarm.Compose.Tree;
-using Swarm.Engine.Configuration;
 using Swarm.Lab;
 using Swarm.Lab.Images;
 using Swarm.Lab.Processes;
+using Swarm.Linux;
 
 namespace Swarm.Commands.Chaos;
 
@@ -29,7 +29,7 @@ internal static class SearchCommands
             HelpName = "file",
         };
 
-    public static Command Suggest(Cli cli)
+    public static Command Suggest(CliContext cli)
     {
         var (files, updateTo) = (ComposeFiles(), UpdateTo());
         return cli.Local(
@@ -53,7 +53,7 @@ internal static class SearchCommands
     /// <summary>Collects what a suggestion needs.</summary>
     /// <param name="suffix">Follows the project's folder in the name of the scenario.</param>
     public static async Task<(ComposeProject Project, SuggestionOptions Options)> ExamineAsync(
-        Cli cli,
+        CliContext cli,
         ParseResult parsed,
         string[] paths,
         string suffix,
@@ -78,7 +78,7 @@ internal static class SearchCommands
         );
     }
 
-    public static Command Search(Cli cli)
+    public static Command Search(CliContext cli)
     {
         var file = new Argument<string>("SCENARIO") { Description = "Scenario with a stack" };
         var runs = new Option<int>("--runs")
@@ -117,7 +117,7 @@ internal static class SearchCommands
     }
 
     private static async Task<Verdict> SearchAsync(
-        Cli cli,
+        CliContext cli,
         ScenarioRuns runner,
         string path,
         (int Runs, int Repeats, int? AtOnce) limits,
@@ -133,7 +133,7 @@ internal static class SearchCommands
 
         if (limits is { Runs: < 1 } or { Repeats: < 0 } or { AtOnce: < 1 })
         {
-            throw new CommandException("--runs and --at-once must be at least 1, and --repeats at least 0", Cli.UsageError);
+            throw new CommandException("--runs and --at-once must be at least 1, and --repeats at least 0", CliContext.UsageError);
         }
 
         var name = scenario.Name + "-found";

@@ -7,12 +7,13 @@ using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Searching;
 using Swarm.Chaos.Stores;
 using Swarm.Chaos.Yaml;
+using Swarm.Cli.OwnCommands;
 using Swarm.Compose;
 
 namespace Swarm.Commands.Chaos;
 
 /// <summary>`swarm chaos test`: runs the suggested scenario, with a team's own tests as one more check.</summary>
-internal sealed class TestCommand(Cli cli)
+internal sealed class TestCommand(CliContext cli)
 {
     /// <summary>The tasks run and the probes have recovered by then. Tests that passed even later would not make the run hold.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
@@ -72,7 +73,8 @@ internal sealed class TestCommand(Cli cli)
             return null;
         }
 
-        return Units.Duration(text) ?? throw new CommandException($"{option.Name} must be {Units.ADuration}, not '{text}'", Cli.UsageError);
+        return Units.Duration(text)
+            ?? throw new CommandException($"{option.Name} must be {Units.ADuration}, not '{text}'", CliContext.UsageError);
     }
 
     private async Task<Verdict> RunAsync(ParseResult parsed, TrailingCommand trailing, CancellationToken cancellation)

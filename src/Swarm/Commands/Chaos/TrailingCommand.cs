@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using Swarm.Cli.OwnCommands;
 
 namespace Swarm.Commands.Chaos;
 
@@ -16,12 +17,12 @@ internal sealed class TrailingCommand(Argument<string[]> words, string descripti
         var trailing = parsed.Tokens.SkipWhile(token => token.Type != TokenType.DoubleDash).Skip(1).Count();
         if (all.Length - trailing < words.Arity.MinimumNumberOfValues)
         {
-            throw new CommandException("an argument before '--' is missing", Cli.UsageError);
+            throw new CommandException("an argument before '--' is missing", CliContext.UsageError);
         }
 
         if ((trailing == 0 && isRequired) || all[^trailing..] is ["", ..])
         {
-            throw new CommandException("the command is missing: write it after '--'", Cli.UsageError);
+            throw new CommandException("the command is missing: write it after '--'", CliContext.UsageError);
         }
 
         return (all[..^trailing], all[^trailing..]);

@@ -1,9 +1,11 @@
 using System.CommandLine;
 using Swarm.Cli;
+using Swarm.Cli.OwnCommands;
+using Swarm.Daemon.Options;
 using Swarm.Linux;
 using Failures = Swarm.Cli.Sessions.Failures;
 
-namespace Swarm.Commands;
+namespace Swarm.Commands.Daemon;
 
 /// <summary>`swarm daemon` and `dockerd`: runs one node.</summary>
 internal static class DaemonCommand
@@ -31,7 +33,7 @@ internal static class DaemonCommand
 
     /// <summary>Prints help or version, validates the configuration, or runs the daemon until it stops.</summary>
     public static async Task<int> RunAsync(
-        Cli cli,
+        CliContext cli,
         DaemonDefaults defaults,
         IReadOnlyList<string> arguments,
         string version,

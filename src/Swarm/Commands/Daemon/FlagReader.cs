@@ -1,6 +1,7 @@
 using Swarm.Cli.Flags;
+using Swarm.Daemon.Options;
 
-namespace Swarm.Commands;
+namespace Swarm.Commands.Daemon;
 
 /// <summary>
 /// Reads dockerd's command line with the parser of docker's commands, which has the grammar and the messages of pflag.

@@ -1,4 +1,4 @@
-namespace Swarm.Commands;
+namespace Swarm.Commands.Daemon;
 
 /// <summary>
 /// Reads the name by which this program was invoked. .NET only reports the executable, which is the same for every link to it.

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Swarm.Linux;
 
-namespace Swarm.Commands;
+namespace Swarm.Commands.Daemon;
 
 /// <summary>
 /// Cancels a token on SIGINT and SIGTERM, even if the daemon was started with signals ignored, as under nohup or in a script's background.

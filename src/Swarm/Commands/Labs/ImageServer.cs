@@ -7,8 +7,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Swarm.Compose;
-using Swarm.Engine;
-using Swarm.Engine.Images;
+using Swarm.Images;
+using Swarm.Images.Images;
 using Swarm.Registry;
 using Swarm.Rpc.Hosting;
 

@@ -1,15 +1,15 @@
 using System.CommandLine;
+using Swarm.Cli.OwnCommands;
 using Swarm.Commands.Text;
 using Swarm.Lab;
 using Swarm.Lab.Processes;
-using Swarm.Lab.State;
 
 namespace Swarm.Commands.Labs;
 
 /// <summary>`swarm lab ...`: clusters of several nodes on this machine, and simulated faults.</summary>
 internal static class LabCommands
 {
-    public static Command Build(Cli cli, HashSet<Command> passThrough)
+    public static Command Build(CliContext cli, HashSet<Command> passThrough)
     {
         var context = new LabContext(cli, LabHost.Default(cli.Time));
         var command = new SectionedCommand("lab", "Run clusters of several nodes on this machine and simulate faults")

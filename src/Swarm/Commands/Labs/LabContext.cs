@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Swarm.Cli.OwnCommands;
 using Swarm.Lab;
 using Swarm.Lab.Processes;
 
@@ -8,9 +9,9 @@ namespace Swarm.Commands.Labs;
 /// Selects the lab that a command works on: the one given by --lab, that of DOCKER_HOST, or the current one, which is the one
 /// that was created or selected last.
 /// </summary>
-internal sealed class LabContext(Cli cli, LabHost host)
+internal sealed class LabContext(CliContext cli, LabHost host)
 {
-    public Cli Cli { get; } = cli;
+    public CliContext Cli { get; } = cli;
     public LabHost Host { get; } = host;
 
     /// <summary>The setting that `swarm lab use` prints.</summary>

@@ -6,7 +6,6 @@ using Swarm.Compose.Conversion;
 using Swarm.Compose.Deployment;
 using Swarm.Compose.Loading;
 using Swarm.Compose.Tree;
-using Swarm.Engine.Configuration;
 using Swarm.Lab;
 using Swarm.Lab.Demo;
 using Swarm.Lab.Images;

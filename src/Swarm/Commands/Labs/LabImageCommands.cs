@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Swarm.Lab;
 using Swarm.Lab.Images;
 
 namespace Swarm.Commands.Labs;
@@ -77,7 +78,7 @@ internal static class LabImageCommands
     {
         if (name is ['.' or '/', ..] || Path.GetExtension(name) is ".tar" or ".tgz" or ".gz")
         {
-            throw new Swarm.Lab.LabException($"image archive {name} does not exist");
+            throw new LabException($"image archive {name} does not exist");
         }
     }
 

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Swarm.Cli.Output;
-using Swarm.Commands.Text;
+using Swarm.Cli.OwnCommands;
 using Swarm.Lab;
 using Swarm.Lab.Nodes;
 using Swarm.Lab.State;

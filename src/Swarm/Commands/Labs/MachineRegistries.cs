@@ -1,7 +1,9 @@
 using System.Text.Json;
 using Swarm.Compose.Deployment;
+using Swarm.Daemon.Options;
 using Swarm.Engine.Configuration;
-using Swarm.Engine.Images;
+using Swarm.Images.Images;
+using Swarm.Linux;
 using Swarm.Registry;
 
 namespace Swarm.Commands.Labs;

@@ -1,5 +1,6 @@
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
+using Swarm.Cli.OwnCommands;
 
 namespace Swarm.Commands.Machines;
 
@@ -9,7 +10,7 @@ namespace Swarm.Commands.Machines;
 /// </summary>
 /// <param name="openSource">Called only if a server needs an installation.</param>
 /// <param name="link">The network interface by which nodes reach each other. `null` for the address that ssh connects to.</param>
-internal sealed class ClusterSetup(Cli cli, IReadOnlyList<Server> servers, Func<InstallSource> openSource, string? link)
+internal sealed class ClusterSetup(CliContext cli, IReadOnlyList<Server> servers, Func<InstallSource> openSource, string? link)
 {
     private const int UsualManagers = 3;
 

@@ -2,10 +2,11 @@ using System.CommandLine;
 using System.Net;
 using System.Text.Json;
 using Swarm.Api.Client;
-using Swarm.Checkups;
+using Swarm.Cli.OwnCommands;
 using Swarm.Commands.Labs;
-using Swarm.Commands.Text;
-using Swarm.Manager.Checkups;
+using Swarm.Daemon.Checkups;
+using Swarm.Daemon.Options;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Rpc.Work;
 
 namespace Swarm.Commands.Machines;
@@ -16,7 +17,7 @@ internal static class DoctorCommand
     /// <summary>These findings come first, and are about no node.</summary>
     private const string ServiceTopic = "service";
 
-    public static Command Build(Cli cli)
+    public static Command Build(CliContext cli)
     {
         var all = new Option<bool>("--all", "-a") { Description = "Also list the checks that passed" };
         var format = new Option<string>("--format") { Description = "Format of the output: table or json" }.AcceptOnlyFromAmong(

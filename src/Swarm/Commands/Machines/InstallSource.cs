@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Formats.Tar;
 using System.IO.Compression;
+using Swarm.Cli.OwnCommands;
 
 namespace Swarm.Commands.Machines;
 
@@ -44,7 +45,7 @@ internal sealed class InstallSource
     {
         if (!File.Exists(path))
         {
-            throw new CommandException($"{path} does not exist or is not a file", Cli.UsageError);
+            throw new CommandException($"{path} does not exist or is not a file", CliContext.UsageError);
         }
 
         path = File.ResolveLinkTarget(Path.GetFullPath(path), returnFinalTarget: true)?.FullName ?? path;
@@ -81,7 +82,7 @@ internal sealed class InstallSource
                     _ => "another processor",
                 }
             ),
-            _ => throw new CommandException($"{path} is not a .deb, an .rpm, a .tar.gz or the program swarm", Cli.UsageError),
+            _ => throw new CommandException($"{path} is not a .deb, an .rpm, a .tar.gz or the program swarm", CliContext.UsageError),
         };
     }
 

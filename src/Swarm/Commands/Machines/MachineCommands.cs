@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Swarm.Cli.OwnCommands;
+using Swarm.Daemon.Options;
 
 namespace Swarm.Commands.Machines;
 
@@ -7,9 +9,9 @@ internal static class MachineCommands
 {
     private const uint DefaultDataPathPort = 4789;
 
-    public static Command Build(Cli cli) => new("machine", "Install Swarm on servers") { Init(cli) };
+    public static Command Build(CliContext cli) => new("machine", "Install Swarm on servers") { Init(cli) };
 
-    private static Command Init(Cli cli)
+    private static Command Init(CliContext cli)
     {
         var targets = new Argument<string[]>("SERVER")
         {
@@ -48,12 +50,12 @@ internal static class MachineCommands
         {
             if (parsed.GetValue(managers) < 1)
             {
-                throw new CommandException("--managers must be at least 1", Cli.UsageError);
+                throw new CommandException("--managers must be at least 1", CliContext.UsageError);
             }
 
             if (parsed.GetRequiredValue(targets).FirstOrDefault(target => target.StartsWith('-')) is { } flag)
             {
-                throw new CommandException($"unknown flag: {flag}", Cli.UsageError);
+                throw new CommandException($"unknown flag: {flag}", CliContext.UsageError);
             }
 
             var named = parsed.GetValue(package) is { } path ? InstallSource.Open(path) : null;
@@ -123,7 +125,7 @@ internal static class MachineCommands
         }
     }
 
-    private static async Task ConcludeAsync(Cli cli, Server manager, CancellationToken cancellation)
+    private static async Task ConcludeAsync(CliContext cli, Server manager, CancellationToken cancellation)
     {
         await cli.Out.WriteLineAsync();
         DoctorCommand.Write(cli.Out, await DoctorCommand.AskAsync(manager.Engine, cancellation), listsPassed: false);

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using Swarm.Api.Client;
+using Swarm.Cli.OwnCommands;
 
 namespace Swarm.Commands.Machines;
 
@@ -28,7 +29,7 @@ internal sealed class SshLogin : IAsyncDisposable
         )
         {
             // The target is not repeated, because it may contain a password.
-            throw new CommandException("invalid server: use [user@]host[:port], and [address] for IPv6", Cli.UsageError);
+            throw new CommandException("invalid server: use [user@]host[:port], and [address] for IPv6", CliContext.UsageError);
         }
 
         (Target, _host, _socket) = (target, EngineEndpoint.Parse("ssh://" + target).Host.Trim('[', ']'), socket);

@@ -2,6 +2,8 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.Globalization;
 using Swarm.Cli;
+using Swarm.Commands.Daemon;
+using Swarm.Daemon.Options;
 
 namespace Swarm.Commands.Text;
 

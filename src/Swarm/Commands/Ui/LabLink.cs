@@ -1,4 +1,5 @@
 using Swarm.Api.Client;
+using Swarm.Cli.OwnCommands;
 using Swarm.Commands.Labs;
 using Swarm.Lab;
 using Swarm.Lab.Network;
@@ -13,7 +14,7 @@ internal static class LabLink
     private const int MaxPorts = 20;
 
     /// <summary>Returns the lab of an engine, unless this process is in its network. It may restart in the user's session.</summary>
-    public static async Task<LabApi?> FindAsync(Cli cli, EngineClient client, CancellationToken cancellation)
+    public static async Task<LabApi?> FindAsync(CliContext cli, EngineClient client, CancellationToken cancellation)
     {
         var context = new LabContext(cli, LabHost.Default(cli.Time)) { DockerHost = client.Endpoint.Text };
         var own = context.IsRoot ? context.Host : context.Session?.Host(cli.Time);

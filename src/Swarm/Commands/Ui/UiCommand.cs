@@ -1,13 +1,14 @@
 using System.CommandLine;
 using Swarm.Api.Wire;
-using Swarm.Manager.Ui;
+using Swarm.Cli.OwnCommands;
+using Swarm.Manager.Operations.Ui;
 
 namespace Swarm.Commands.Ui;
 
 /// <summary>`swarm ui`: the managers' web page.</summary>
 internal static class UiCommand
 {
-    public static Command Build(Cli cli)
+    public static Command Build(CliContext cli)
     {
         var port = new Option<int?>("--port") { Description = "Port on every manager (default: 9443)" };
         var names = new Option<string[]?>("--name")

@@ -10,6 +10,7 @@ using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Logs;
 using Swarm.Engine.Logs.Forwarding;
 using Swarm.Engine.Records;
+using Swarm.Images;
 
 namespace Swarm.Engine.Tests.Logs.Forwarding;
 

@@ -1,11 +1,10 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Time.Testing;
+using Swarm.Manager.Allocation.Networks;
 using Swarm.Manager.Control;
-using Swarm.Manager.Networks;
 using Swarm.Model;
-using Swarm.Store;
 
-namespace Swarm.Manager.Tests.Networks;
+namespace Swarm.Manager.Tests.Allocation.Networks;
 
 public sealed class KeyRotationTests
 {

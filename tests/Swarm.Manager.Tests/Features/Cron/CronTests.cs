@@ -1,12 +1,11 @@
-using Swarm.Manager.Cron;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Cron;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Timing;
 using Swarm.Model;
 using Swarm.Store;
 using static Swarm.Model.CronRunState;
 
-namespace Swarm.Manager.Tests.Cron;
+namespace Swarm.Manager.Tests.Features.Cron;
 
 public sealed class CronTests
 {

@@ -2,11 +2,11 @@ using System.Collections.Immutable;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Allocation;
 using Swarm.Manager.Orchestration;
-using Swarm.Manager.Reaping;
+using Swarm.Manager.Orchestration.Reaping;
 using Swarm.Manager.Scheduling;
 using Swarm.Model;
 
-namespace Swarm.Manager.Tests.Dependencies;
+namespace Swarm.Manager.Tests.Features.Dependencies;
 
 public sealed class DependencyTests
 {

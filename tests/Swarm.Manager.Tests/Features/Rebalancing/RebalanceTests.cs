@@ -2,15 +2,15 @@ using CsCheck;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Allocation;
 using Swarm.Manager.Control;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Rebalancing;
 using Swarm.Manager.Orchestration;
-using Swarm.Manager.Reaping;
-using Swarm.Manager.Rebalancing;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Orchestration.Reaping;
 using Swarm.Manager.Scheduling;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Tests.Rebalancing;
+namespace Swarm.Manager.Tests.Features.Rebalancing;
 
 public sealed class RebalanceTests
 {

@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Allocation;
+using Swarm.Manager.Features.Rebalancing;
 using Swarm.Manager.Orchestration;
-using Swarm.Manager.Reaping;
-using Swarm.Manager.Rebalancing;
+using Swarm.Manager.Orchestration.Reaping;
 using Swarm.Manager.Scheduling;
 using Swarm.Model;
 
-namespace Swarm.Manager.Tests.Rebalancing;
+namespace Swarm.Manager.Tests.Features.Rebalancing;
 
 public sealed class RebalancingLoopTests
 {

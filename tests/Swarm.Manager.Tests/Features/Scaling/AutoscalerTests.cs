@@ -1,11 +1,12 @@
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Scaling;
-using Swarm.Manager.Tests.Logs;
+using Swarm.Manager.Allocation;
+using Swarm.Manager.Features.Scaling;
+using Swarm.Manager.Orchestration.Rollout;
+using Swarm.Manager.Tests.Operations.Logs;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Manager.Tests.Scaling;
+namespace Swarm.Manager.Tests.Features.Scaling;
 
 /// <summary>The load is a total, which the running tasks share evenly.</summary>
 public sealed class AutoscalerTests
@@ -206,7 +207,7 @@ public sealed class AutoscalerTests
     private void Create(string labels, int replicas)
     {
         // Tasks of sites are attached to it.
-        _cluster.Loops.Write(change => change.Create(Manager.Allocation.PoolPlan.Ingress("ingress", new Cluster(), _cluster.Loops.View)!));
+        _cluster.Loops.Write(change => change.Create(PoolPlan.Ingress("ingress", new Cluster(), _cluster.Loops.View)!));
         _cluster.Create(ScaleLabelsTests.Spec(labels) with { Replicas = (ulong)replicas });
     }
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using Swarm.Manager.Scaling;
+using Swarm.Manager.Features.Scaling;
 using Swarm.Model;
 
-namespace Swarm.Manager.Tests.Scaling;
+namespace Swarm.Manager.Tests.Features.Scaling;
 
 public sealed class ScaleLabelsTests
 {

@@ -1,9 +1,9 @@
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Dispatch;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Sites;
+using Swarm.Manager.Features.Sites;
 using Swarm.Model;
 
-namespace Swarm.Manager.Tests.Sites;
+namespace Swarm.Manager.Tests.Features.Sites;
 
 /// <summary>Nothing opens by omission. In a description, `port=N` publishes a port, and `name=N` names the service.</summary>
 public sealed partial class AccessRequestTests

@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
 using System.Text;
 using Swarm.Manager.Control;
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Dispatch;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Sites;
+using Swarm.Manager.Features.Sites;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Tests.Sites;
+namespace Swarm.Manager.Tests.Features.Sites;
 
 /// <summary>Which labels of private sites and ports the managers accept, and what they send to the nodes.</summary>
 public sealed partial class AccessRequestTests

@@ -1,13 +1,13 @@
-using Swarm.Manager.Checkups;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Sites;
-using Swarm.Manager.Tests.Logs;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Sites;
+using Swarm.Manager.Operations.Checkups;
+using Swarm.Manager.Tests.Operations.Logs;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Tests.Sites;
+namespace Swarm.Manager.Tests.Features.Sites;
 
 /// <summary>Which floating addresses the managers accept, and what they report about them.</summary>
 public sealed class FloatingControlTests : IAsyncLifetime

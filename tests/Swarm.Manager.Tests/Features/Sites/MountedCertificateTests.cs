@@ -2,11 +2,11 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Swarm.Manager.Control;
-using Swarm.Manager.Sites;
+using Swarm.Manager.Features.Sites;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 
-namespace Swarm.Manager.Tests.Sites;
+namespace Swarm.Manager.Tests.Features.Sites;
 
 /// <summary>A service mounts the certificate of a site, which is then renewed.</summary>
 public sealed class MountedCertificateTests

@@ -3,14 +3,14 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Swarm.Manager.Control;
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Dispatch;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Sites;
+using Swarm.Manager.Features.Sites;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Tests.Sites;
+namespace Swarm.Manager.Tests.Features.Sites;
 
 /// <summary>Which sites and settings the managers accept, and what they send to the proxies.</summary>
 public sealed class SiteRequestTests

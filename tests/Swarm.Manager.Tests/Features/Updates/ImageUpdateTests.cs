@@ -1,13 +1,13 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Swarm.Manager.Images;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Tests.Logs;
-using Swarm.Manager.Timing;
-using Swarm.Manager.Updates;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Updates;
+using Swarm.Manager.Labels;
+using Swarm.Manager.Operations.Images;
+using Swarm.Manager.Tests.Operations.Logs;
 using Swarm.Model;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Manager.Tests.Updates;
+namespace Swarm.Manager.Tests.Features.Updates;
 
 public sealed class ImageUpdateTests : IOutsideRegistries
 {

@@ -1,15 +1,16 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Manager.Certificates;
 using Swarm.Manager.Control;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Membership.Certificates;
 using Swarm.Model;
 using Swarm.Rpc.Certificates;
 using Swarm.Rpc.Dispatch;
 using Swarm.Security;
+using Swarm.Security.Certificates;
+using Swarm.Security.Tokens;
 using Swarm.Store;
 
-namespace Swarm.Manager.Tests.Certificates;
+namespace Swarm.Manager.Tests.Membership.Certificates;
 
 /// <summary>A new cluster in memory with its certificate authority, and nodes that joined it.</summary>
 internal sealed class CaFixture : IDisposable

@@ -1,11 +1,12 @@
 using System.Text.Json;
-using Swarm.Manager.Certificates;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Membership.Certificates;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Security;
+using Swarm.Security.Certificates;
 
-namespace Swarm.Manager.Tests.Certificates;
+namespace Swarm.Manager.Tests.Membership.Certificates;
 
 /// <summary>Certificates signed by an external CA over HTTPS.</summary>
 public sealed class ExternalCaTests : IDisposable
@@ -173,8 +174,7 @@ public sealed class ExternalCaTests : IDisposable
             Microsoft.Extensions.Logging.Abstractions.NullLogger<RootRotationLoop>.Instance
         ).RunAsync(leading.Token);
         using var watch = _cluster.Store.Watch();
-        for (var view = watch.Start; view.Cluster!.RootCa.Rotation is not null; view = (await watch.NextAsync(leading.Token)).View)
-        { }
+        for (var view = watch.Start; view.Cluster!.RootCa.Rotation is not null; view = (await watch.NextAsync(leading.Token)).View) { }
 
         await leading.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => loop);

@@ -13,8 +13,9 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Swarm.Model;
 using Swarm.Security;
+using Swarm.Security.Certificates;
 
-namespace Swarm.Manager.Tests.Certificates;
+namespace Swarm.Manager.Tests.Membership.Certificates;
 
 /// <summary>
 /// An external CA that implements CFSSL's sign endpoint: HTTPS with a certificate issued by its root, and client

@@ -1,14 +1,16 @@
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Manager.Certificates;
+using Swarm.Manager.Membership.Certificates;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Certificates;
 using Swarm.Security;
+using Swarm.Security.Certificates;
+using Swarm.Security.Tokens;
 using Swarm.Store;
 
-namespace Swarm.Manager.Tests.Certificates;
+namespace Swarm.Manager.Tests.Membership.Certificates;
 
 public sealed class NodeCertificateAuthorityTests : IDisposable
 {

@@ -1,10 +1,10 @@
-using Swarm.Manager.Certificates;
+using Swarm.Manager.Membership.Certificates;
 using Swarm.Model;
 using Swarm.Rpc.Hosting;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Tests.Certificates;
+namespace Swarm.Manager.Tests.Membership.Certificates;
 
 /// <summary>The standing of nodes as judged by replicas that are up to date or behind.</summary>
 public sealed class NodeStandingTests : IDisposable

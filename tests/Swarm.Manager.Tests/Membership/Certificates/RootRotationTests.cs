@@ -1,15 +1,16 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging.Abstractions;
-using Swarm.Manager.Certificates;
 using Swarm.Manager.Control;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Membership.Certificates;
 using Swarm.Model;
 using Swarm.Rpc;
-using Swarm.Security;
+using Swarm.Security.Certificates;
+using Swarm.Security.Keys;
 using Swarm.Store;
 
-namespace Swarm.Manager.Tests.Certificates;
+namespace Swarm.Manager.Tests.Membership.Certificates;
 
 /// <summary>Rotation of the cluster's root CA.</summary>
 public sealed class RootRotationTests : IDisposable

@@ -1,8 +1,9 @@
-using Swarm.Manager.Backup;
-using Swarm.Manager.Requests;
+using Swarm.Manager.Allocation;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Operations.Backup;
 using Swarm.Model;
 
-namespace Swarm.Manager.Tests.Backup;
+namespace Swarm.Manager.Tests.Operations.Backup;
 
 public sealed class BackupControlTests
 {
@@ -176,7 +177,7 @@ public sealed class BackupControlTests
             DefaultAddressPool = [pool],
             RootCa = new RootCa { Key = $"key of {id}" },
         };
-        var ingress = Manager.Allocation.PoolPlan.Ingress($"ingress-{id}", record, cluster.Loops.View)!;
+        var ingress = PoolPlan.Ingress($"ingress-{id}", record, cluster.Loops.View)!;
         cluster.Loops.Write(change => change.Create(record).Create(ingress));
         foreach (var name in new[] { "node0", "node1" })
         {

@@ -1,13 +1,13 @@
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Manager.Checkups;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Manager.Tests.Control;
-using Swarm.Manager.Tests.Logs;
+using Swarm.Manager.Tests.Operations.Logs;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Tests.Checkups;
+namespace Swarm.Manager.Tests.Operations.Checkups;
 
 public sealed class ClusterCheckupTests
 {

@@ -1,12 +1,13 @@
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Manager.Checkups;
-using Swarm.Manager.Networks;
-using Swarm.Manager.Tests.Logs;
+using Swarm.Manager.Allocation.Networks;
+using Swarm.Manager.Operations.Backup;
+using Swarm.Manager.Operations.Checkups;
+using Swarm.Manager.Tests.Operations.Logs;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Store;
 
-namespace Swarm.Manager.Tests.Checkups;
+namespace Swarm.Manager.Tests.Operations.Checkups;
 
 public sealed class EncryptionTrialsTests
 {
@@ -73,10 +74,10 @@ public sealed class EncryptionTrialsTests
         await StartAsync(NodeAt("b", "203.0.113.7"));
         await TryAsync();
 
-        var restored = Manager.Backup.RestoredRecords.Settings(new Cluster { Encryption = EncryptionPolicy.Off }, Cluster);
+        var restored = RestoredRecords.Settings(new Cluster { Encryption = EncryptionPolicy.Off }, Cluster);
 
         Assert.Equal((EncryptionPolicy.Auto, true), (restored.Encryption, restored.EncryptsAll));
-        Assert.NotNull(Manager.Backup.RestoredRecords.Network(new Network(), _store.View).Keys);
+        Assert.NotNull(RestoredRecords.Network(new Network(), _store.View).Keys);
     }
 
     private static Node NodeAt(string name, string address) =>

@@ -1,7 +1,7 @@
-using Swarm.Manager.Checkups;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Model;
 
-namespace Swarm.Manager.Tests.Checkups;
+namespace Swarm.Manager.Tests.Operations.Checkups;
 
 public sealed class KeptTasksTests
 {

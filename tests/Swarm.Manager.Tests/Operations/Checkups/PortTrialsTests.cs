@@ -1,10 +1,10 @@
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Manager.Checkups;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Model;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Tests.Checkups;
+namespace Swarm.Manager.Tests.Operations.Checkups;
 
 public sealed class PortTrialsTests
 {

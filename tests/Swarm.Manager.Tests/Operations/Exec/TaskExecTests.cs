@@ -1,15 +1,15 @@
 using System.IO.Pipelines;
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Manager.Exec;
-using Swarm.Manager.Requests;
-using Swarm.Manager.Tests.Logs;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Operations.Exec;
+using Swarm.Manager.Tests.Operations.Logs;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 using Swarm.Store;
 
-namespace Swarm.Manager.Tests.Exec;
+namespace Swarm.Manager.Tests.Operations.Exec;
 
 public sealed class TaskExecTests
 {

@@ -1,5 +1,5 @@
-using Swarm.Manager.Images;
-using Swarm.Manager.Tests.Logs;
+using Swarm.Manager.Operations.Images;
+using Swarm.Manager.Tests.Operations.Logs;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Images;
@@ -7,7 +7,7 @@ using Swarm.Rpc.Work;
 using Swarm.Security;
 using Swarm.Store;
 
-namespace Swarm.Manager.Tests.Images;
+namespace Swarm.Manager.Tests.Operations.Images;
 
 public sealed class ClusterImagesTests
 {

@@ -1,10 +1,10 @@
-using Swarm.Manager.Load;
-using Swarm.Manager.Tests.Logs;
+using Swarm.Manager.Operations.Load;
+using Swarm.Manager.Tests.Operations.Logs;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Manager.Tests.Load;
+namespace Swarm.Manager.Tests.Operations.Load;
 
 public sealed class LoadProbeTests
 {

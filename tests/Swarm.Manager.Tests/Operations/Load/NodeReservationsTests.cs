@@ -1,8 +1,8 @@
-using Swarm.Manager.Load;
+using Swarm.Manager.Operations.Load;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Tests.Load;
+namespace Swarm.Manager.Tests.Operations.Load;
 
 public sealed class NodeReservationsTests
 {

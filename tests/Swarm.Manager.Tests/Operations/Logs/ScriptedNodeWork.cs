@@ -5,7 +5,7 @@ using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 
-namespace Swarm.Manager.Tests.Logs;
+namespace Swarm.Manager.Tests.Operations.Logs;
 
 /// <summary>Nodes whose responses are defined by the test.</summary>
 internal sealed class ScriptedNodeWork : INodeWorkClient
@@ -91,11 +91,7 @@ internal sealed class ScriptedNodeWork : INodeWorkClient
             LogLines.Write(output, isStderr: false, At(second), [], Encoding.UTF8.GetBytes(text));
         }
 
-        return new LogBatch
-        {
-            Lines = output.WrittenSpan.ToArray(),
-            IsCaughtUp = isCaughtUp,
-        };
+        return new LogBatch { Lines = output.WrittenSpan.ToArray(), IsCaughtUp = isCaughtUp };
     }
 
     internal static DateTimeOffset At(int second) => DateTimeOffset.UnixEpoch.AddSeconds(second);

@@ -1,13 +1,13 @@
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Manager.Logs;
+using Swarm.Manager.Operations.Logs;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Work;
 using Swarm.Store;
-using static Swarm.Manager.Tests.Logs.ScriptedNodeWork;
+using static Swarm.Manager.Tests.Operations.Logs.ScriptedNodeWork;
 
-namespace Swarm.Manager.Tests.Logs;
+namespace Swarm.Manager.Tests.Operations.Logs;
 
 public sealed class TaskLogsTests : IDisposable
 {

@@ -1,7 +1,7 @@
-using Swarm.Manager.Monitoring;
+using Swarm.Manager.Operations.Monitoring;
 using Swarm.Model;
 
-namespace Swarm.Manager.Tests.Monitoring;
+namespace Swarm.Manager.Tests.Operations.Monitoring;
 
 public sealed class TaskStatisticsTests
 {

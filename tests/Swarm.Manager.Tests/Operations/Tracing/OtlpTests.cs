@@ -1,10 +1,10 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
-using Swarm.Manager.Tracing;
+using Swarm.Manager.Operations.Tracing;
 using Swarm.Model;
 
-namespace Swarm.Manager.Tests.Tracing;
+namespace Swarm.Manager.Tests.Operations.Tracing;
 
 public sealed class OtlpTests
 {

@@ -1,8 +1,8 @@
-using Swarm.Manager.Tracing;
+using Swarm.Manager.Operations.Tracing;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Tests.Tracing;
+namespace Swarm.Manager.Tests.Operations.Tracing;
 
 public sealed class ServiceTracesTests : IDisposable
 {

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
-using Swarm.Manager.Ui;
+using Swarm.Manager.Operations.Ui;
 
-namespace Swarm.Manager.Tests.Ui;
+namespace Swarm.Manager.Tests.Operations.Ui;
 
 public sealed class UiTokenTests
 {

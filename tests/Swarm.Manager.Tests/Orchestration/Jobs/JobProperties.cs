@@ -2,12 +2,11 @@ using CsCheck;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Allocation;
 using Swarm.Manager.Orchestration;
-using Swarm.Manager.Reaping;
+using Swarm.Manager.Orchestration.Reaping;
 using Swarm.Manager.Scheduling;
-using Swarm.Manager.Slots;
 using Swarm.Model;
 
-namespace Swarm.Manager.Tests.Jobs;
+namespace Swarm.Manager.Tests.Orchestration.Jobs;
 
 /// <summary>
 /// Invariants of all jobs, whatever tasks fail, nodes are lost or leaders change. A failure prints its seed.

@@ -1,7 +1,7 @@
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 
-namespace Swarm.Manager.Tests.Rollout;
+namespace Swarm.Manager.Tests.Orchestration.Rollout;
 
 /// <summary>A stop-first update of four tasks, on networks that have five addresses. One of them is the service's own.</summary>
 public sealed class FullNetworkTests

@@ -1,7 +1,7 @@
-using Swarm.Manager.Rollout;
+using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 
-namespace Swarm.Manager.Tests.Rollout;
+namespace Swarm.Manager.Tests.Orchestration.Rollout;
 
 /// <summary>What a service whose image is now "old" remembers of automatic updates.</summary>
 public sealed class ImageHistoryTests

@@ -2,12 +2,11 @@ using CsCheck;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Allocation;
 using Swarm.Manager.Orchestration;
-using Swarm.Manager.Reaping;
+using Swarm.Manager.Orchestration.Reaping;
 using Swarm.Manager.Scheduling;
-using Swarm.Manager.Slots;
 using Swarm.Model;
 
-namespace Swarm.Manager.Tests.Rollout;
+namespace Swarm.Manager.Tests.Orchestration.Rollout;
 
 /// <summary>
 /// Invariants of all rolling updates, whatever their configuration and changes of leader. A failure prints its seed.

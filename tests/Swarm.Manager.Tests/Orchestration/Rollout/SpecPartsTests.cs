@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using MessagePack;
-using Swarm.Manager.Rollout;
+using Swarm.Manager.History;
 using Swarm.Model;
 
-namespace Swarm.Manager.Tests.Rollout;
+namespace Swarm.Manager.Tests.Orchestration.Rollout;
 
 /// <summary>Each field and label of a service belongs either to its release or to its settings.</summary>
 public sealed class SpecPartsTests

@@ -1,10 +1,10 @@
 using Swarm.Manager.Orchestration;
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Rollout;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using TaskStatus = Swarm.Model.TaskStatus;
 
-namespace Swarm.Manager.Tests.Rollout;
+namespace Swarm.Manager.Tests.Orchestration.Rollout;
 
 /// <summary>What an update says, how long it waits, and what it leaves in the history. Tasks report only what a test lets them.</summary>
 public sealed class UpdateRecordTests

@@ -1,9 +1,8 @@
 using Swarm.Manager.Orchestration;
-using Swarm.Manager.Rollout;
-using Swarm.Manager.Tests.Orchestration;
+using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 
-namespace Swarm.Manager.Tests.Rollout;
+namespace Swarm.Manager.Tests.Orchestration.Rollout;
 
 /// <summary>
 /// Slots between the stable revision 1 and revision 2. The update is on "trial", has "passed" it, or is "paused", "completed" or a

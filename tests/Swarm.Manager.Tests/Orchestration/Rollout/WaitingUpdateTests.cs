@@ -1,6 +1,6 @@
 using Swarm.Model;
 
-namespace Swarm.Manager.Tests.Rollout;
+namespace Swarm.Manager.Tests.Orchestration.Rollout;
 
 /// <summary>A start-first update whose new tasks do not fit on any node, and the changes that unblock it.</summary>
 public sealed class WaitingUpdateTests

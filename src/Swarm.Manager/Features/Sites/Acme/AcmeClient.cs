@@ -8,7 +8,7 @@ using System.Text.Json.Nodes;
 using Swarm.Linux;
 using Swarm.Model;
 
-namespace Swarm.Manager.Sites.Acme;
+namespace Swarm.Manager.Features.Sites.Acme;
 
 /// <summary>A response of an ACME server.</summary>
 internal sealed record AcmeResponse(string Body, string? Location, TimeSpan RetryAfter)

@@ -1,4 +1,4 @@
-namespace Swarm.Manager.Sites.Acme;
+namespace Swarm.Manager.Features.Sites.Acme;
 
 /// <summary>The CA could not be reached, or did not issue a certificate.</summary>
 internal sealed class AcmeException(string message, Exception? inner = null) : Exception(message, inner)

@@ -3,9 +3,9 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Swarm.Model;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 
-namespace Swarm.Manager.Sites.Acme;
+namespace Swarm.Manager.Features.Sites.Acme;
 
 /// <summary>Gets a certificate for one host name (RFC 8555, section 7.4).</summary>
 internal sealed class AcmeOrder(AcmeClient client, TimeProvider time)

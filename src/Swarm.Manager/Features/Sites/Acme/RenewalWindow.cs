@@ -1,8 +1,8 @@
 using System.Buffers.Text;
 using System.Security.Cryptography.X509Certificates;
-using Swarm.Security;
+using Swarm.Security.Certificates;
 
-namespace Swarm.Manager.Sites.Acme;
+namespace Swarm.Manager.Features.Sites.Acme;
 
 /// <summary>When the CA wants a certificate to be renewed, and when to ask again (RFC 9773, section 4).</summary>
 internal sealed record RenewalWindow(DateTimeOffset Start, DateTimeOffset End, TimeSpan RetryAfter)

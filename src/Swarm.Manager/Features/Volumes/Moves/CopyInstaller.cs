@@ -4,7 +4,7 @@ using Swarm.Rpc;
 using Swarm.Rpc.Volumes;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>
 /// Makes the nodes follow a switch, whenever they are in reach: the new one installs its copy, and the old sets its aside.

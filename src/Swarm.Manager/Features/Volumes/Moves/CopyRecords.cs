@@ -3,7 +3,7 @@ using Swarm.Model;
 using Swarm.Rpc.Volumes;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>Writes what the nodes have reported into the records of the volumes.</summary>
 internal static class CopyRecords

@@ -5,7 +5,7 @@ using Swarm.Rpc;
 using Swarm.Rpc.Volumes;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>
 /// Compares the records of volumes with the nodes, and deletes the copies of abandoned moves and those that have expired.

@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Rpc.Volumes;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>
 /// Decides from a survey of the nodes which copy is the data of a volume:

@@ -1,10 +1,9 @@
-using Swarm.Manager.Scaling;
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>
 /// Finds services that do not get what their author may think. Each warning says why neither a default nor a refusal can replace it.

@@ -1,6 +1,6 @@
 using Swarm.Model;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>What a <see cref="VolumeSearch"/> has decided for a claim. Its record has a place, but lacks the new user.</summary>
 internal abstract record Location

@@ -1,10 +1,9 @@
 using System.Diagnostics;
-using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>Turns the locations of one round into a transaction.</summary>
 internal sealed class LocationWrites(VolumeMap map)

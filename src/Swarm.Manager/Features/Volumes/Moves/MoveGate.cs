@@ -1,9 +1,9 @@
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Manager.Scheduling.Filters;
-using Swarm.Manager.Slots;
 using Swarm.Model;
 using Swarm.Model.Templates;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>Tells the orchestrator to keep a task running while its data is copied, and when to stop it.</summary>
 internal static class MoveGate

@@ -2,7 +2,7 @@ using Swarm.Manager.Scheduling;
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>Decides from one view whether groups of volumes must move, and where they can go.</summary>
 internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)

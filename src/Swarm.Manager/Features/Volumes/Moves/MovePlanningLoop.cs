@@ -2,7 +2,7 @@ using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>Begins a move for each group of volumes whose node no longer suits its tasks, and ends moves that lost their purpose.</summary>
 internal sealed class MovePlanningLoop : ControlLoop

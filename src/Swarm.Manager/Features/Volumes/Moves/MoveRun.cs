@@ -1,11 +1,11 @@
 using Swarm.Manager.Loops;
-using Swarm.Manager.Slots;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Volumes;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>One move: it copies while the tasks run, has them stopped, copies the rest, and switches in one commit.</summary>
 internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string moveId, TimeProvider time)

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Swarm.Model;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>The changes that a move makes to the record of a volume.</summary>
 internal static class MoveSteps

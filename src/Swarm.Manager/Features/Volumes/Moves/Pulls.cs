@@ -2,7 +2,7 @@ using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Rpc.Volumes;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>Composes the requests with which one node copies a volume from another.</summary>
 internal static class Pulls

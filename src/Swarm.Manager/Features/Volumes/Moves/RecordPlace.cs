@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Rpc.Volumes;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>Changes what a record says about the node of its data, without a move.</summary>
 internal static class RecordPlace

@@ -3,7 +3,7 @@ using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>Gives each group of volumes that asks for it a standby, runs its passes when they are due, and reports late ones.</summary>
 internal sealed class StandbyKeeper(IObjectStore store, VolumeNodes nodes, ConditionBoard conditions, TimeProvider time)

@@ -1,6 +1,6 @@
 using Swarm.Model;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>Decides from one view where the standby copies of a group belong, and what is wrong with them.</summary>
 internal sealed class StandbyPlan(VolumeMap map, DateTimeOffset now)

@@ -4,7 +4,7 @@ using Swarm.Rpc;
 using Swarm.Rpc.Volumes;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>One pass that brings the standby copies of a group of volumes up to date.</summary>
 internal sealed class StandbyRun(IObjectStore store, VolumeNodes nodes, IReadOnlyList<ServiceVolume> volumes, TimeProvider time)

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using Swarm.Manager.Timing;
+using Swarm.Manager.Labels;
 using Swarm.Model;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>The labels that ask for a standby copy, on a service or on its mount.</summary>
 /// <param name="Interval">The time from the start of one pass to the next.</param>

@@ -1,10 +1,10 @@
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Requests;
 using Swarm.Model;
 using Swarm.Rpc.Volumes;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>The requests with which a deployment brings existing data into the cluster, before a service uses it.</summary>
 public sealed partial class VolumeControl

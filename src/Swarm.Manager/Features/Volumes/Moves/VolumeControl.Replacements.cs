@@ -1,10 +1,10 @@
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Requests;
 using Swarm.Model;
 using Swarm.Rpc.Volumes;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>Describes the archive that replaces the data of a volume.</summary>
 /// <param name="DataId">The identity of the data in a backup, or empty for new data.</param>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Swarm.Rpc.Volumes;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>Describes a volume or a path of a node that is to get a backup. See <see cref="DataFill"/>.</summary>
 internal sealed record Restoration(string Name, Dictionary<string, string> Labels, string DataId, bool NeedsDevice, bool IsDryRun);

@@ -1,10 +1,10 @@
-using Swarm.Manager.Requests;
+using Swarm.Manager.Control.Requests;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Volumes;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>Implements users' requests about the volumes of services. All throw <see cref="ControlException"/>.</summary>
 /// <remarks>A volume is named by its name, or by NAME@NODE if services have separate volumes with that name.</remarks>

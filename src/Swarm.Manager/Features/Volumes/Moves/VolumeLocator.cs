@@ -1,11 +1,10 @@
 using Swarm.Manager.Loops;
-using Swarm.Manager.Scheduling;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Rpc.Volumes;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>
 /// Gives each claim of a task a record, before the scheduler places the task. It asks the nodes first, because the data may be older

@@ -2,7 +2,7 @@ using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>Runs the moves that the store records. A new leader continues each from its record.</summary>
 internal sealed class VolumeMover(IObjectStore store, VolumeNodes nodes, LoopSupervisor supervisor, TimeProvider time)

@@ -1,8 +1,7 @@
 using Swarm.Model;
 using Swarm.Model.Templates;
-using Swarm.Rpc.Volumes;
 
-namespace Swarm.Manager.Volumes.Moves;
+namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>Decides from a survey of the nodes which record a task's claim gets. It writes nothing.</summary>
 internal sealed class VolumeSearch(VolumeMap map, SwarmTask task, string name, NodeCopies[] survey)
