@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Swarm.Linux;
 
 /// <summary>
@@ -10,16 +8,6 @@ public static class TextFile
 {
     private const int DefaultMaxBytes = 8 << 20,
         BufferSize = 16 << 10;
-
-    /// <summary>UTF-32 precedes UTF-16, whose mark is the start of its own.</summary>
-    private static readonly Encoding[] Encodings =
-    [
-        new UTF8Encoding(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true),
-        new UTF32Encoding(bigEndian: false, byteOrderMark: true, throwOnInvalidCharacters: true),
-        new UTF32Encoding(bigEndian: true, byteOrderMark: true, throwOnInvalidCharacters: true),
-        new UnicodeEncoding(bigEndian: false, byteOrderMark: true, throwOnInvalidBytes: true),
-        new UnicodeEncoding(bigEndian: true, byteOrderMark: true, throwOnInvalidBytes: true),
-    ];
 
     /// <param name="name">The file's name in messages; by default its path.</param>
     /// <exception cref="TextFileException">The content is not text, or is too large.</exception>
@@ -57,23 +45,23 @@ public static class TextFile
             content.Write(buffer, 0, count);
         }
 
-        return Decode(content.GetBuffer().AsSpan(0, (int)content.Length), name);
+        return Decode(content, name);
     }
 
-    private static string Decode(ReadOnlySpan<byte> content, string name)
+    private static string Decode(MemoryStream content, string name)
     {
-        var start = content[..Math.Min(content.Length, sizeof(int))].ToArray();
-        var marked = Array.Find(Encodings, encoding => start.AsSpan().StartsWith(encoding.Preamble));
-        var encoding = marked ?? Encodings[0];
-        var bytes = content[(marked?.Preamble.Length ?? 0)..];
-        string text;
-        try
+        content.Position = 0;
+        using var reader = new StreamReader(content);
+        var text = reader.ReadToEnd();
+
+        // The replacement of invalid bytes does not encode to those bytes.
+        var encoding = reader.CurrentEncoding;
+        var bytes = content.ToArray().AsSpan();
+        bytes = bytes.StartsWith(encoding.Preamble) ? bytes[encoding.Preamble.Length..] : bytes;
+        var encoded = encoding.GetBytes(text);
+        if (!bytes.SequenceEqual(encoded))
         {
-            text = encoding.GetString(bytes);
-        }
-        catch (DecoderFallbackException e)
-        {
-            var before = Encoding.GetEncoding(encoding.CodePage).GetString(bytes[..Math.Clamp(e.Index, 0, bytes.Length)]);
+            var before = encoding.GetString(bytes[..bytes.CommonPrefixLength(encoded)]);
             throw new TextFileException(name, LineAfter(before), $"invalid {encoding.WebName.ToUpperInvariant()}: save the file as UTF-8");
         }
 
