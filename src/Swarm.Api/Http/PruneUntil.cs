@@ -1,12 +1,14 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 using Swarm.Images;
 
 namespace Swarm.Api.Http;
 
 /// <summary>The `until` filter of prune requests: a point in time or an age, such as 24h or 1h30m.</summary>
-internal static partial class PruneUntil
+internal static class PruneUntil
 {
+    /// <summary>About 95 years, in nanoseconds.</summary>
+    private const long MaxAge = 3_000_000_000_000_000_000;
+
     /// <summary>Returns the time limit, or <c>null</c> if the filter is not set.</summary>
     /// <exception cref="EngineException">400: the value is malformed, or the filter has several values.</exception>
     public static DateTimeOffset? Of(Filters filters, DateTimeOffset now)
@@ -47,44 +49,11 @@ internal static partial class PruneUntil
                 : null;
         }
 
-        if (Duration(text) is { } ago)
+        if (GoDuration.ParseOrNull(text) is <= MaxAge and var ago)
         {
-            return now - ago;
+            return now.AddTicks(-ago / TimeSpan.NanosecondsPerTick);
         }
 
         return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) ? time : null;
     }
-
-    private static TimeSpan? Duration(string text)
-    {
-        if (!Whole().IsMatch(text))
-        {
-            return null;
-        }
-
-        double seconds = 0;
-        foreach (Match part in Part().Matches(text))
-        {
-            seconds +=
-                double.Parse(part.Groups[1].Value, CultureInfo.InvariantCulture)
-                * part.Groups[2].Value switch
-                {
-                    "h" => 3600,
-                    "m" => 60,
-                    "s" => 1,
-                    "ms" => 1e-3,
-                    "us" or "µs" => 1e-6,
-                    _ => 1e-9,
-                };
-        }
-
-        const double longest = 3e9; // about 95 years; Go's limit is 292
-        return seconds <= longest ? TimeSpan.FromSeconds(seconds) : null;
-    }
-
-    [GeneratedRegex(@"^([0-9]{1,18}(\.[0-9]{1,18})?(h|ms|m|s|us|µs|ns))+\z")]
-    private static partial Regex Whole();
-
-    [GeneratedRegex(@"([0-9.]+)(h|ms|m|s|us|µs|ns)")]
-    private static partial Regex Part();
 }

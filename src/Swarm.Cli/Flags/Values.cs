@@ -1,5 +1,6 @@
 using System.Globalization;
 using Swarm.Api.Client;
+using Swarm.Model;
 
 namespace Swarm.Cli.Flags;
 
@@ -97,46 +98,10 @@ internal static class Values
     /// <exception cref="FormatException"/>
     public static TimeSpan Duration(string text)
     {
-        const int maxDigits = 17;
-        var rest = text.AsSpan().TrimStart("+-");
-        if (rest is "0")
-        {
-            return TimeSpan.Zero;
-        }
-
-        var ticks = 0m;
-        while (rest.Length > 0)
-        {
-            var digits = rest.IndexOfAnyExcept("0123456789.");
-            if (
-                digits is <= 0 or > maxDigits
-                || !decimal.TryParse(rest[..digits], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var count)
-            )
-            {
-                throw new FormatException(digits < 0 ? $"time: missing unit in duration \"{text}\"" : $"time: invalid duration \"{text}\"");
-            }
-
-            rest = rest[digits..];
-            var end = rest.IndexOfAny("0123456789.");
-            var unit = end < 0 ? rest : rest[..end];
-            ticks +=
-                count
-                * unit switch
-                {
-                    "ns" => 0.01m,
-                    "us" or "µs" or "μs" => TimeSpan.TicksPerMicrosecond,
-                    "ms" => TimeSpan.TicksPerMillisecond,
-                    "s" => TimeSpan.TicksPerSecond,
-                    "m" => TimeSpan.TicksPerMinute,
-                    "h" => TimeSpan.TicksPerHour,
-                    _ => throw new FormatException($"time: unknown unit \"{unit}\" in duration \"{text}\""),
-                };
-            rest = end < 0 ? [] : rest[end..];
-        }
-
-        return text.Length > 0 && ticks < long.MaxValue / TimeSpan.NanosecondsPerTick
-            ? TimeSpan.FromTicks((long)(text[0] == '-' ? -ticks : ticks))
-            : throw new FormatException($"time: invalid duration \"{text}\"");
+        var nanoseconds = DurationText.Nanoseconds(text.AsSpan().TrimStart("+-"), DurationUnits.Go, out var refusal);
+        Checks.Require(nanoseconds <= long.MaxValue, $"time: {refusal} \"{text}\"");
+        var length = TimeSpan.FromTicks((long)nanoseconds.GetValueOrDefault() / TimeSpan.NanosecondsPerTick);
+        return text[0] == '-' ? -length : length;
     }
 
     /// <exception cref="FormatException"/>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
+using Swarm.Model;
 
 namespace Swarm.Lab.Nodes;
 
@@ -33,24 +34,12 @@ public static class NodeClock
             return TimeSpan.Zero;
         }
 
-        var unit = text.LastOrDefault() switch
-        {
-            's' => 1,
-            'm' => 60,
-            'h' => 3600,
-            'd' => 86_400,
-            _ => 0,
-        };
-        if (
-            unit == 0
-            || text[0] is not ('+' or '-')
-            || !int.TryParse(text[1..^1], NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-        )
+        if (text is not ['+' or '-', .. var length] || DurationText.Nanoseconds(length, DurationUnits.SecondsToDays) is not { } nanoseconds)
         {
             throw new LabException($"invalid clock offset '{text}': use +3d, -1h, +10m or -30s, or reset");
         }
 
-        var offset = TimeSpan.FromSeconds(Math.Min((double)number * unit, MaxOffset.TotalSeconds + 1));
+        var offset = TimeSpan.FromTicks((long)Math.Min(nanoseconds / TimeSpan.NanosecondsPerTick, MaxOffset.Ticks + 1));
         return Checked(text[0] == '-' ? -offset : offset);
     }
 
