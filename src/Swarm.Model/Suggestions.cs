@@ -1,7 +1,7 @@
 namespace Swarm.Model;
 
 /// <summary>Suggests corrections for mistyped words.</summary>
-internal static class Suggestions
+public static class Suggestions
 {
     /// <summary>Returns the nearest candidate within two edits, or `null`.</summary>
     public static string? Nearest(string word, IEnumerable<string> candidates)
@@ -17,7 +17,7 @@ internal static class Suggestions
     }
 
     /// <summary>The Levenshtein distance.</summary>
-    private static int Distance(string left, string right)
+    public static int Distance(string left, string right)
     {
         var row = Enumerable.Range(0, right.Length + 1).ToArray();
         for (var i = 1; i <= left.Length; i++)

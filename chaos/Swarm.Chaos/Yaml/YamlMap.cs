@@ -146,9 +146,13 @@ internal sealed class YamlMap(ComposeMap map)
     public YamlMapException Wrong(string? key, string message) => Wrong((key is null ? null : map[key]?.KeyAt) ?? map.At, message);
 
     public YamlMapException Missing(string key) =>
-        map.Entries.Keys.FirstOrDefault(name => !_read.Contains(name) && Spelling.IsNear(name, key)) is { } misspelled
+        map.Entries.Keys.FirstOrDefault(name => !_read.Contains(name) && IsNear(name, key)) is { } misspelled
             ? Wrong(misspelled, $"unknown key '{misspelled}': did you mean '{key}'?")
             : Wrong(map.At, $"'{key}' is missing");
+
+    /// <summary>Whether one word becomes the other by one edit, or by two if both are long.</summary>
+    private static bool IsNear(string word, string other) =>
+        Model.Suggestions.Distance(word, other) <= (Math.Min(word.Length, other.Length) <= 4 ? 1 : 2);
 
     private static YamlMapException Wrong(Origin at, string message) => new($"{at}: {message}");
 

@@ -1,3 +1,5 @@
+using Swarm.Model;
+
 namespace Swarm.Images.Dockerfiles;
 
 /// <summary>Suggests corrections for misspelled words.</summary>
@@ -24,7 +26,7 @@ internal static class Suggestion
                 continue;
             }
 
-            if (Distance(word, candidate) is var found && found < Math.Min(distance, candidate.Length))
+            if (Suggestions.Distance(word, candidate) is var found && found < Math.Min(distance, candidate.Length))
             {
                 (nearest, distance) = (candidate, found);
             }
@@ -40,24 +42,5 @@ internal static class Suggestion
         var length = Math.Min(word.Length, MaxLength) + MaxDistance;
         budget.Entries(known);
         budget.Step((long)known * length * length);
-    }
-
-    /// <summary>Computes the Levenshtein distance.</summary>
-    private static int Distance(string left, string right)
-    {
-        var row = Enumerable.Range(0, right.Length + 1).ToArray();
-        for (var i = 1; i <= left.Length; i++)
-        {
-            var diagonal = row[0];
-            row[0] = i;
-            for (var j = 1; j <= right.Length; j++)
-            {
-                var above = row[j];
-                row[j] = Math.Min(Math.Min(above, row[j - 1]) + 1, diagonal + (left[i - 1] == right[j - 1] ? 0 : 1));
-                diagonal = above;
-            }
-        }
-
-        return row[^1];
     }
 }
