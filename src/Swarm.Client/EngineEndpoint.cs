@@ -1,4 +1,5 @@
 using System.Globalization;
+using Swarm.Linux;
 
 namespace Swarm.Api.Client;
 
@@ -51,7 +52,7 @@ public sealed record EngineEndpoint
                 .TrimEnd('/')
                 .EndsWith(":" + uri.Port.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal);
             var defaultPort = isTls ? DefaultTlsPort : DefaultPort;
-            return new EngineEndpoint(AddressText.WithoutPassword(text)) { Host = uri.Host, Port = named ? uri.Port : defaultPort };
+            return new EngineEndpoint(UrlPasswords.MaskAddress(text)) { Host = uri.Host, Port = named ? uri.Port : defaultPort };
         }
 
         if (
@@ -121,6 +122,5 @@ public sealed record EngineEndpoint
         return host.StartsWith(address.Host, StringComparison.OrdinalIgnoreCase) ? host[..address.Host.Length] : address.Host;
     }
 
-    private static FormatException Invalid(string text, string reason) =>
-        new($"invalid host '{AddressText.WithoutPassword(text)}': {reason}");
+    private static FormatException Invalid(string text, string reason) => new($"invalid host '{UrlPasswords.MaskAddress(text)}': {reason}");
 }

@@ -1,3 +1,4 @@
+using Swarm.Linux;
 using Swarm.Model;
 
 namespace Swarm.Images;

@@ -1,5 +1,6 @@
 using Swarm.Commands.Daemon;
 using Swarm.Daemon.Options;
+using Swarm.Linux;
 
 namespace Swarm.Tests;
 
@@ -363,7 +364,7 @@ public sealed class DaemonFlagsTests : IDisposable
     [InlineData("http://host/p@th", "http://host/p@th")]
     [InlineData("u:p@host", "xxxxx:xxxxx@host")]
     [InlineData("", "")]
-    public void Proxy_URL_is_shown_without_credentials(string url, string shown) => Assert.Equal(shown, ProxyText.Masked(url));
+    public void Proxy_URL_is_shown_without_credentials(string url, string shown) => Assert.Equal(shown, UrlPasswords.MaskProxy(url));
 
     private static DaemonOptions Options(params string[] words) =>
         new DaemonOptionsReader(

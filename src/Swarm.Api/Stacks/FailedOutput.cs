@@ -1,4 +1,5 @@
 using System.Text;
+using Swarm.Linux;
 using Swarm.Manager.Operations.Logs;
 using Swarm.Model;
 using Swarm.Store;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Swarm.Images;
 using Swarm.Images.Layers;
+using Swarm.Linux;
 using Swarm.Registry;
 
 namespace Swarm.Builder.Remotes;
@@ -48,7 +49,7 @@ internal static class UrlDownload
                 await CopyAsync(body, file, url, reserve, cancellation);
             }
 
-            var shown = Model.UrlPasswords.Mask(url);
+            var shown = UrlPasswords.Mask(url);
             await write(string.Create(CultureInfo.InvariantCulture, $"Downloaded {shown}: {new FileInfo(path).Length} bytes\n"));
             File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
             File.SetLastWriteTimeUtc(path, (response.Content.Headers.LastModified ?? DateTimeOffset.UnixEpoch).UtcDateTime);

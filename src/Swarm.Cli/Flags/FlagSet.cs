@@ -1,4 +1,5 @@
 using System.Globalization;
+using Swarm.Linux;
 
 namespace Swarm.Cli.Flags;
 
@@ -200,9 +201,7 @@ internal sealed class FlagSet
         }
         catch (FormatException e)
         {
-            throw new UsageException(
-                Model.UrlPasswords.Mask($"invalid argument \"{value}\" for \"{flag.Names}\" flag: {e.Message}", value)
-            );
+            throw new UsageException(UrlPasswords.Mask($"invalid argument \"{value}\" for \"{flag.Names}\" flag: {e.Message}", value));
         }
     }
 }

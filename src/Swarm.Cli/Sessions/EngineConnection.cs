@@ -1,4 +1,5 @@
 using Swarm.Api.Client;
+using Swarm.Linux;
 
 namespace Swarm.Cli.Sessions;
 
@@ -52,7 +53,7 @@ internal static class EngineConnection
         var store = new ContextStore(session.Configuration.Folder);
         var context = store.Find(name)
             ?? throw new CommandException(
-                $"context \"{AddressText.WithoutPassword(name)}\" not found: "
+                $"context \"{UrlPasswords.MaskAddress(name)}\" not found: "
                     + $"choose one with '{session.Program} context use', or create it with "
                     + $"'{session.Program} context create'"
             );

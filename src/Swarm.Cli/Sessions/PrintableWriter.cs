@@ -1,4 +1,5 @@
 using System.Text;
+using Swarm.Linux;
 using Swarm.Model;
 
 namespace Swarm.Cli.Sessions;

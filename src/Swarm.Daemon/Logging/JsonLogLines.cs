@@ -6,7 +6,7 @@ using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
-using Swarm.Model;
+using Swarm.Linux;
 
 namespace Swarm.Daemon.Logging;
 

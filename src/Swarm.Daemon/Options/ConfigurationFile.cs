@@ -165,7 +165,7 @@ internal sealed class ConfigurationFile
         {
             if (flag.FindError(text) is { } error)
             {
-                throw new FlagException(Model.UrlPasswords.Mask($"{key}: {error}", text));
+                throw new FlagException(UrlPasswords.Mask($"{key}: {error}", text));
             }
 
             Values.Add(flag.Name, text);
@@ -306,5 +306,5 @@ internal sealed class ConfigurationFile
 
     private static string GoText(JsonProperty pair) => $"{pair.Name}:{GoText(pair.Value)}";
 
-    private static string Masked(string key, string text) => key is "http-proxy" or "https-proxy" ? ProxyText.Masked(text) : text;
+    private static string Masked(string key, string text) => key is "http-proxy" or "https-proxy" ? UrlPasswords.MaskProxy(text) : text;
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Swarm.Api.Daemon;
 using Swarm.Engine.Runtime;
+using Swarm.Linux;
 
 namespace Swarm.Daemon.Options;
 
@@ -51,8 +52,8 @@ internal sealed class RunningConfiguration(DaemonOptions started)
             Mirrors = Mirrors(now),
             InsecureRegistries = [.. registry.InsecureRegistries.Order(StringComparer.Ordinal)],
             InsecureNetworks = [.. registry.InsecureNetworks.Select(network => network.ToString())],
-            HttpProxy = ProxyText.Masked(registry.Proxies.Http),
-            HttpsProxy = ProxyText.Masked(registry.Proxies.Https),
+            HttpProxy = UrlPasswords.MaskProxy(registry.Proxies.Http),
+            HttpsProxy = UrlPasswords.MaskProxy(registry.Proxies.Https),
             NoProxy = registry.Proxies.Except,
             SecurityOptions = SecurityOptions(now, cgroups),
             AddressPools = [.. now.Network.AddressPools.Select(pool => (pool.Base.ToString(), pool.Size))],

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Swarm.Api.Client;
 using Swarm.Cli.Backups;
 using Swarm.Compose.Deployment;
 using Swarm.Images.Images;
@@ -42,7 +41,7 @@ internal sealed class BackupArguments(CliContext cli)
     public (BackupLocation Location, string? File) Open(ParseResult parsed)
     {
         var text = parsed.GetRequiredValue(Location);
-        var shown = AddressText.WithoutPassword(text);
+        var shown = UrlPasswords.MaskAddress(text);
         if (text.Split("://", 2) is [_, var rest] && rest.Split('/')[0].Contains('@', StringComparison.Ordinal))
         {
             throw new CommandException($"invalid location \"{shown}\": it must not contain a user or a password", CliContext.UsageError);

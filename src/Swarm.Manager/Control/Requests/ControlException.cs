@@ -1,4 +1,4 @@
-using Swarm.Model;
+using Swarm.Linux;
 
 namespace Swarm.Manager.Control.Requests;
 

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Swarm.Model;
+namespace Swarm.Linux;
 
 /// <summary>Keeps the passwords of URLs out of messages, which end in logs of others, such as those of a CI.</summary>
 public static class UrlPasswords
@@ -45,6 +45,24 @@ public static class UrlPasswords
 
         return Mask(text.Replace(value, value[..start] + Masked + value[end..], StringComparison.Ordinal));
     }
+
+    /// <summary>Masks whatever could be a password in a text that is one address, [scheme://]user:password@host.</summary>
+    public static string MaskAddress(string address)
+    {
+        var (colon, at) = (address.IndexOf(':', AfterScheme(address)), address.LastIndexOf('@'));
+        return colon >= 0 && colon < at ? $"{address[..colon]}:{Masked}{address[at..]}" : address;
+    }
+
+    /// <summary>Masks the user too, as Docker does in the URL of a proxy.</summary>
+    public static string MaskProxy(string url)
+    {
+        var start = AfterScheme(url);
+        var at = url.LastIndexOf('@', url.IndexOfAny(['/', '?', '#'], start) is >= 0 and var end ? end : url.Length - 1);
+        return at < start ? url : $"{url[..start]}{Masked}:{Masked}{url[at..]}";
+    }
+
+    private static int AfterScheme(string address) =>
+        address.IndexOf(Scheme, StringComparison.Ordinal) is >= 0 and var scheme ? scheme + Scheme.Length : 0;
 
     /// <param name="url">The text after the scheme. A password may have a slash or an at sign that its owner did not escape.</param>
     private static (int Start, int End)? PasswordOf(ReadOnlySpan<char> url)

@@ -1,4 +1,4 @@
-namespace Swarm.Model.Tests;
+namespace Swarm.Linux.Tests;
 
 public sealed class UrlPasswordsTests
 {
