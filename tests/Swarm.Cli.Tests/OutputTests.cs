@@ -1,6 +1,7 @@
 using System.Text;
 using Swarm.Cli.Containers;
 using Swarm.Cli.Output;
+using Swarm.Contracts.Values;
 
 namespace Swarm.Cli.Tests;
 
@@ -48,7 +49,7 @@ public sealed class OutputTests
     [InlineData(20 * 86400, "2 weeks")]
     [InlineData(800 * 86400, "2 years")]
     public void Ages_are_printed_in_their_largest_unit(int seconds, string expected) =>
-        Assert.Equal(expected, Units.Duration(TimeSpan.FromSeconds(seconds)));
+        Assert.Equal(expected, HumanUnits.Duration(TimeSpan.FromSeconds(seconds)));
 
     [Theory]
     [InlineData("a", "/b/", true, "/b/", "a")]

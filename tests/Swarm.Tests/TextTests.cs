@@ -1,5 +1,6 @@
-using Swarm.Api.Client;
 using Swarm.Cli.OwnCommands;
+using Swarm.Contracts.Values;
+using Swarm.Engine;
 
 namespace Swarm.Tests;
 
@@ -13,7 +14,7 @@ public sealed class TextTests
     [InlineData("100b", 100)]
     public void Sizes_are_read_in_binary_units(string text, long bytes)
     {
-        Assert.True(HumanSize.TryParse(text, out var size));
+        Assert.True(ByteSize.TryParse(text, out var size));
         Assert.Equal(bytes, size);
     }
 
@@ -23,13 +24,13 @@ public sealed class TextTests
     [InlineData("1q")]
     [InlineData("-1m")]
     [InlineData("99999999999t")]
-    public void Malformed_sizes_are_rejected(string text) => Assert.False(HumanSize.TryParse(text, out _));
+    public void Malformed_sizes_are_rejected(string text) => Assert.False(ByteSize.TryParse(text, out _));
 
     [Theory]
     [InlineData(0, "0B")]
     [InlineData(999, "999B")]
     [InlineData(4_260_000, "4.26MB")]
-    public void Sizes_are_printed_in_decimal_units(long bytes, string text) => Assert.Equal(text, HumanSize.Format(bytes));
+    public void Sizes_are_printed_in_decimal_units(long bytes, string text) => Assert.Equal(text, HumanUnits.Size(bytes));
 
     [Fact]
     public void Columns_are_as_wide_as_their_widest_cell_and_lines_end_without_spaces()

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Swarm.BuildKit.Protocol;
+using Swarm.Contracts.Values;
 
 namespace Swarm.Cli.Builds;
 
@@ -118,8 +119,8 @@ internal sealed class PlainProgress(BuildTrace trace, TextWriter output, TimePro
     public static string Describe(VertexStatus status)
     {
         var bytes =
-            status.Total > 0 ? $" {Size(status.Current)} / {Size(status.Total)}"
-            : status.Current > 0 ? $" {Size(status.Current)}"
+            status.Total > 0 ? $" {HumanUnits.FixedSize(status.Current)} / {HumanUnits.FixedSize(status.Total)}"
+            : status.Current > 0 ? $" {HumanUnits.FixedSize(status.Current)}"
             : "";
         var seconds = TracedStep.Between(status.Started, status.Completed ?? status.Timestamp);
         var duration = seconds > 0.01 ? string.Create(CultureInfo.InvariantCulture, $" {seconds:F1}s") : "";
@@ -131,16 +132,4 @@ internal sealed class PlainProgress(BuildTrace trace, TextWriter output, TimePro
         : step.Vertex.Error.Length > 0 ? $"ERROR: {step.Vertex.Error}"
         : step.Vertex.Cached ? "CACHED"
         : string.Create(CultureInfo.InvariantCulture, $"DONE {TracedStep.Between(step.Vertex.Started, step.Vertex.Completed):F1}s");
-
-    private static string Size(long bytes)
-    {
-        string[] units = ["B", "kB", "MB", "GB", "TB"];
-        var (size, unit) = ((double)bytes, 0);
-        for (; size >= 1000 && unit < units.Length - 1; unit++)
-        {
-            size /= 1000;
-        }
-
-        return size.ToString(unit == 0 ? "F0" : "F2", CultureInfo.InvariantCulture) + units[unit];
-    }
 }

@@ -1,4 +1,5 @@
 using Swarm.Cli.Output;
+using Swarm.Contracts.Values;
 
 namespace Swarm.Cli.Builds;
 
@@ -25,7 +26,7 @@ internal static class PruneCommand
             }
 
             var space = await Prune.BuildCacheAsync(call, filter.Value, all.Value, keep.Value);
-            await session.Out.WriteLineAsync($"Total:\t{Units.Size(space)}");
+            await session.Out.WriteLineAsync($"Total:\t{HumanUnits.Size(space)}");
             return 0;
         }) { Plugin = ["buildx", "prune"] };
     }

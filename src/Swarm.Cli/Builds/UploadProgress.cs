@@ -1,6 +1,6 @@
 using System.Net;
 using Swarm.Cli.Containers;
-using Swarm.Cli.Output;
+using Swarm.Contracts.Values;
 
 namespace Swarm.Cli.Builds;
 
@@ -52,5 +52,5 @@ internal sealed class UploadProgress : HttpContent
         base.Dispose(disposing);
     }
 
-    private static string Line(long sent) => $"Sending build context to Docker daemon {Units.PreciseSize(sent), 8}\r";
+    private static string Line(long sent) => $"Sending build context to Docker daemon {HumanUnits.PreciseSize(sent), 8}\r";
 }

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using Swarm.Api.Client;
-using Swarm.Cli.Output;
+using Swarm.Contracts.Values;
 using Swarm.Engine.Containers;
 using Swarm.Images.Archives;
 
@@ -38,7 +38,7 @@ internal static class CopyCommand
                 };
                 if (copied is { } bytes && !(quiet.IsSet ? quiet.Value : !call.Session.Streams.IsTerminal))
                 {
-                    await call.Session.Error.WriteLineAsync($"Successfully copied {Units.Size(bytes)} to {call.Arguments[1]}");
+                    await call.Session.Error.WriteLineAsync($"Successfully copied {HumanUnits.Size(bytes)} to {call.Arguments[1]}");
                 }
 
                 return 0;

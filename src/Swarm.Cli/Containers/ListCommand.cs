@@ -1,4 +1,5 @@
 using Swarm.Cli.Output;
+using Swarm.Contracts.Values;
 using Swarm.Engine.Containers.Wire;
 
 namespace Swarm.Cli.Containers;
@@ -99,8 +100,8 @@ internal static class ListCommand
 
     private static string Size(ContainerSummary container)
     {
-        var own = Units.Size(container.SizeRw ?? 0);
-        return container.SizeRootFs is > 0 and var whole ? $"{own} (virtual {Units.Size(whole)})" : own;
+        var own = HumanUnits.Size(container.SizeRw ?? 0);
+        return container.SizeRootFs is > 0 and var whole ? $"{own} (virtual {HumanUnits.Size(whole)})" : own;
     }
 
     private static string Mounts(ContainerSummary container, bool isUntruncated) =>

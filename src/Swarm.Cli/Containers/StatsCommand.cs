@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Swarm.Cli.Output;
+using Swarm.Contracts.Values;
 using Swarm.Engine.Stats;
 
 namespace Swarm.Cli.Containers;
@@ -98,7 +99,8 @@ internal static class StatsCommand
             {
                 "MemUsage",
                 "MEM USAGE / LIMIT",
-                sample => sample.IsEmpty ? "-- / --" : $"{Units.BinarySize(sample.Memory)} / {Units.BinarySize(sample.MemoryLimit)}"
+                sample =>
+                    sample.IsEmpty ? "-- / --" : $"{HumanUnits.BinarySize(sample.Memory)} / {HumanUnits.BinarySize(sample.MemoryLimit)}"
             },
             {
                 "MemPerc",
@@ -111,12 +113,12 @@ internal static class StatsCommand
                 sample =>
                     sample.IsEmpty
                         ? "--"
-                        : $"{Units.Size(sample.Network(net => net.RxBytes))} / {Units.Size(sample.Network(net => net.TxBytes))}"
+                        : $"{HumanUnits.Size(sample.Network(net => net.RxBytes))} / {HumanUnits.Size(sample.Network(net => net.TxBytes))}"
             },
             {
                 "BlockIO",
                 "BLOCK I/O",
-                sample => sample.IsEmpty ? "--" : $"{Units.Size(sample.Disk("read"))} / {Units.Size(sample.Disk("write"))}"
+                sample => sample.IsEmpty ? "--" : $"{HumanUnits.Size(sample.Disk("read"))} / {HumanUnits.Size(sample.Disk("write"))}"
             },
             { "PIDs", "PIDS", sample => sample.IsEmpty ? "--" : $"{sample.Stats!.PidsStats.Current ?? 0}" },
         };

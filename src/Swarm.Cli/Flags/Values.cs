@@ -1,5 +1,5 @@
 using System.Globalization;
-using Swarm.Api.Client;
+using Swarm.Engine;
 using Swarm.Model;
 
 namespace Swarm.Cli.Flags;
@@ -42,7 +42,7 @@ internal static class Values
     /// <exception cref="FormatException"/>
     public static long Size(string text)
     {
-        Checks.Require(HumanSize.TryParse(text, out var bytes), $"invalid size: '{text}'");
+        Checks.Require(ByteSize.TryParse(text, out var bytes), $"invalid size: '{text}'");
         return bytes;
     }
 

@@ -2,6 +2,7 @@ using System.Text;
 using Swarm.Api.Daemon;
 using Swarm.Cli.Output;
 using Swarm.Cli.Volumes;
+using Swarm.Contracts.Values;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Volumes;
 
@@ -37,12 +38,13 @@ internal static class DiskUsageCommand
                 { "Type", "TYPE", row => row.Type },
                 { "TotalCount", "TOTAL", row => row.Total.ToString() },
                 { "Active", "ACTIVE", row => row.Active.ToString() },
-                { "Size", "SIZE", row => Units.PreciseSize(row.Size) },
+                { "Size", "SIZE", row => HumanUnits.PreciseSize(row.Size) },
                 {
                     "Reclaimable",
                     "RECLAIMABLE",
                     row =>
-                        Units.PreciseSize(row.Reclaimable) + (row.HasShare && row.Size > 0 ? $" ({row.Reclaimable * 100 / row.Size}%)" : "")
+                        HumanUnits.PreciseSize(row.Reclaimable)
+                        + (row.HasShare && row.Size > 0 ? $" ({row.Reclaimable * 100 / row.Size}%)" : "")
                 },
             };
             await new ListFormat<Row>(fields, "{{.Type}}\t{{.TotalCount}}\t{{.Active}}\t{{.Size}}\t{{.Reclaimable}}").WriteAsync(
@@ -113,7 +115,7 @@ internal static class DiskUsageCommand
         Add("Volumes", "\nLocal Volumes space usage:", VolumeCommands.Fields, "{{.Name}}\t{{.Links}}\t{{.Size}}", usage.Volumes);
         Add(
             "BuildCache",
-            $"\nBuild cache usage: {Units.PreciseSize(BuildCache(usage.BuildCache ?? []).Size)}",
+            $"\nBuild cache usage: {HumanUnits.PreciseSize(BuildCache(usage.BuildCache ?? []).Size)}",
             CacheFields(session.Time),
             "{{.ID}}\t{{.CacheType}}\t{{.Size}}\t{{.CreatedSince}}\t{{.LastUsedSince}}\t{{.UsageCount}}\t{{.Shared}}",
             usage.BuildCache
@@ -140,7 +142,7 @@ internal static class DiskUsageCommand
             { "ID", "CACHE ID", record => Units.ShortId(record.ID ?? "") + (record.InUse ? "*" : "") },
             { "CacheType", "CACHE TYPE", record => record.Type ?? "" },
             { "Description", "DESCRIPTION", record => record.Description ?? "" },
-            { "Size", "SIZE", record => Units.Size(record.Size) },
+            { "Size", "SIZE", record => HumanUnits.Size(record.Size) },
             { "CreatedSince", "CREATED", record => Units.Age(record.CreatedAt, time) },
             { "LastUsedSince", "LAST USED", record => record.LastUsedAt is { } used ? Units.Age(used, time) : "" },
             { "UsageCount", "USAGE", record => record.UsageCount.ToString() },

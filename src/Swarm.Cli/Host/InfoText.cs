@@ -1,6 +1,7 @@
 using System.Text;
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
+using Swarm.Contracts.Values;
 
 namespace Swarm.Cli.Host;
 
@@ -55,7 +56,7 @@ internal static class InfoText
              OSType: {info.OSType}
              Architecture: {info.Architecture}
              CPUs: {info.NCPU}
-             Total Memory: {Units.BinarySize(info.MemTotal)}
+             Total Memory: {HumanUnits.BinarySize(info.MemTotal)}
              Name: {info.Name}
              ID: {info.ID}
              Docker Root Dir: {info.DockerRootDir}
@@ -119,7 +120,7 @@ internal static class InfoText
             """
         );
 
-        static string Period(long nanoseconds) => Units.Duration(TimeSpan.FromTicks(nanoseconds / TimeSpan.NanosecondsPerTick));
+        static string Period(long nanoseconds) => HumanUnits.Duration(TimeSpan.FromTicks(nanoseconds / TimeSpan.NanosecondsPerTick));
     }
 
     private static IEnumerable<string> InsecureRegistries(RegistryConfigInfo? registries)

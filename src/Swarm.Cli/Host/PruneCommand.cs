@@ -1,4 +1,5 @@
 using Swarm.Cli.Output;
+using Swarm.Contracts.Values;
 
 namespace Swarm.Cli.Host;
 
@@ -44,7 +45,7 @@ internal static class PruneCommand
             }
 
             space += await Prune.ImagesAsync(call, filters, all.Value) + await Prune.BuildCacheAsync(call, filters, all.Value);
-            await session.Out.WriteLineAsync($"Total reclaimed space: {Units.Size(space)}");
+            await session.Out.WriteLineAsync($"Total reclaimed space: {HumanUnits.Size(space)}");
             return 0;
         });
     }
@@ -54,11 +55,11 @@ internal static class PruneCommand
         var nodes = await session.Engine.PruneNodesAsync(all, volumes, cancellation);
         foreach (var node in nodes)
         {
-            var result = node.Error.Length > 0 ? node.Error : Units.Size(node.SpaceReclaimed);
+            var result = node.Error.Length > 0 ? node.Error : HumanUnits.Size(node.SpaceReclaimed);
             await session.Out.WriteLineAsync(Model.TerminalText.Printable($"{node.Hostname}: {result}"));
         }
 
-        await session.Out.WriteLineAsync($"Total reclaimed space: {Units.Size(nodes.Sum(node => node.SpaceReclaimed))}");
+        await session.Out.WriteLineAsync($"Total reclaimed space: {HumanUnits.Size(nodes.Sum(node => node.SpaceReclaimed))}");
         return nodes.All(node => node.Error.Length == 0) ? 0 : 1;
     }
 

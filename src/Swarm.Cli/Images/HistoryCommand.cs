@@ -1,5 +1,6 @@
 using Swarm.Api.Images;
 using Swarm.Cli.Output;
+using Swarm.Contracts.Values;
 
 namespace Swarm.Cli.Images;
 
@@ -25,7 +26,7 @@ internal static class HistoryCommand
                 { "CreatedAt", "CREATED AT", Date },
                 { "CreatedSince", "CREATED", step => human.Value ? Age(step) : Date(step) },
                 { "CreatedBy", "CREATED BY", step => Shorten(step.CreatedBy.Replace('\t', ' ')) },
-                { "Size", "SIZE", step => human.Value ? Units.Size(step.Size) : step.Size.ToString() },
+                { "Size", "SIZE", step => human.Value ? HumanUnits.Size(step.Size) : step.Size.ToString() },
                 { "Comment", "COMMENT", step => step.Comment },
             };
             var template = quiet.Value && format.Value is "" or "table" ? "{{.ID}}" : format.Value;

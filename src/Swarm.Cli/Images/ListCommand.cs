@@ -1,5 +1,6 @@
 using Swarm.Api.Images;
 using Swarm.Cli.Output;
+using Swarm.Contracts.Values;
 
 namespace Swarm.Cli.Images;
 
@@ -45,14 +46,14 @@ internal static class ListCommand
             { "Digest", "DIGEST", row => row.Digest },
             { "CreatedSince", "CREATED", row => Units.Age(row.Created, session.Time) },
             { "CreatedAt", "CREATED AT", row => Units.Time(row.Created, session.Time.LocalTimeZone) },
-            { "Size", "SIZE", row => Units.Size(row.Image.Size) },
-            { "VirtualSize", "SIZE", row => Units.PreciseSize(row.Image.Size) },
+            { "Size", "SIZE", row => HumanUnits.Size(row.Image.Size) },
+            { "VirtualSize", "SIZE", row => HumanUnits.PreciseSize(row.Image.Size) },
             { "SharedSize", "SHARED SIZE", row => SizeOrUnknown(row.Image.SharedSize) },
             { "UniqueSize", "UNIQUE SIZE", row => SizeOrUnknown(row.Image.SharedSize < 0 ? -1 : row.Image.Size - row.Image.SharedSize) },
             { "Containers", "CONTAINERS", row => row.Image.Containers >= 0 ? row.Image.Containers.ToString() : "N/A" },
         };
 
-    private static string SizeOrUnknown(long size) => size < 0 ? "N/A" : Units.PreciseSize(size);
+    private static string SizeOrUnknown(long size) => size < 0 ? "N/A" : HumanUnits.PreciseSize(size);
 
     /// <summary>Returns one row per tag, and one per digest without a tag.</summary>
     public static IEnumerable<Row> Rows(ImageSummary image, bool showsDigests)

@@ -1,6 +1,7 @@
 using System.Text;
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
+using Swarm.Contracts.Values;
 using static System.FormattableString;
 
 namespace Swarm.Cli.Nodes;
@@ -36,12 +37,12 @@ internal static class NodeText
         text.Append($"Platform:\n Operating System:\t{description.Platform?.OS}\n Architecture:\t\t{description.Platform?.Architecture}\n");
         text.Append(
             $"Resources:\n CPUs:\t\t\t{(description.Resources?.NanoCPUs ?? 0) / 1_000_000_000}\n"
-                + $" Memory:\t\t{Units.BinarySize(description.Resources?.MemoryBytes ?? 0)}\n"
+                + $" Memory:\t\t{HumanUnits.BinarySize(description.Resources?.MemoryBytes ?? 0)}\n"
         );
         if (node.Status?.Reserved is { NanoCPUs: { } cpus, MemoryBytes: { } memory })
         {
             text.Append(Invariant($"Reserved:\n CPUs:\t\t\t{cpus / 1e9:0.###}{Share(cpus, description.Resources?.NanoCPUs)}\n"));
-            text.Append($" Memory:\t\t{Units.BinarySize(memory)}{Share(memory, description.Resources?.MemoryBytes)}\n");
+            text.Append($" Memory:\t\t{HumanUnits.BinarySize(memory)}{Share(memory, description.Resources?.MemoryBytes)}\n");
         }
 
         if (engine?.Plugins is { Count: > 0 } plugins)

@@ -1,4 +1,5 @@
 using Swarm.Api.Images;
+using Swarm.Contracts.Values;
 using Swarm.Model;
 
 namespace Swarm.Cli.Output;
@@ -92,11 +93,11 @@ internal sealed class ProgressDisplay(TextWriter output, int? columns)
 
         if (total <= 0)
         {
-            return Units.Size(current);
+            return HumanUnits.Size(current);
         }
 
         var done = (int)(Math.Min(current, total) * BarWidth / total);
         var bar = columns > LeastColumnsForBar ? $"[{new string('=', done)}>{new string(' ', BarWidth - done)}] " : "";
-        return $"{bar}{Units.Size(current)}/{Units.Size(total)}";
+        return $"{bar}{HumanUnits.Size(current)}/{HumanUnits.Size(total)}";
     }
 }

@@ -1,3 +1,5 @@
+using Swarm.Contracts.Values;
+
 namespace Swarm.Cli.Output;
 
 /// <summary>The steps of the `prune` commands. Each lists what it removed, and returns the bytes that it freed.</summary>
@@ -16,7 +18,7 @@ internal static class Prune
         var space = await prune();
         if (printsSpace)
         {
-            await session.Out.WriteLineAsync($"Total reclaimed space: {Units.Size(space)}");
+            await session.Out.WriteLineAsync($"Total reclaimed space: {HumanUnits.Size(space)}");
         }
 
         return 0;

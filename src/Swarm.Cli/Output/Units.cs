@@ -1,34 +1,12 @@
 using System.Globalization;
-using Swarm.Api.Client;
+using Swarm.Contracts.Values;
 using Swarm.Model;
 
 namespace Swarm.Cli.Output;
 
-/// <summary>Numbers and times as docker prints them.</summary>
+/// <summary>Times, IDs and texts as docker prints them.</summary>
 internal static class Units
 {
-    /// <summary>Returns a length of time in its largest unit, such as "About an hour" or "3 days".</summary>
-    public static string Duration(TimeSpan duration)
-    {
-        var seconds = (long)duration.TotalSeconds;
-        var minutes = (long)duration.TotalMinutes;
-        var hours = (long)(duration.TotalHours + 0.5);
-        return seconds switch
-        {
-            < 1 => "Less than a second",
-            1 => "1 second",
-            < 60 => $"{seconds} seconds",
-            _ when minutes == 1 => "About a minute",
-            _ when minutes < 60 => $"{minutes} minutes",
-            _ when hours == 1 => "About an hour",
-            _ when hours < 48 => $"{hours} hours",
-            _ when hours < 24 * 7 * 2 => $"{hours / 24} days",
-            _ when hours < 24 * 30 * 2 => $"{hours / 24 / 7} weeks",
-            _ when hours < 24 * 365 * 2 => $"{hours / 24 / 30} months",
-            _ => $"{(long)duration.TotalHours / 24 / 365} years",
-        };
-    }
-
     /// <summary>Prints a length of time as Go does: 1m30s, 250ms.</summary>
     public static string GoDuration(TimeSpan duration)
     {
@@ -44,39 +22,10 @@ internal static class Units
             : seconds;
     }
 
-    /// <summary>Decimal units: 4.26MB.</summary>
-    public static string Size(long bytes) => HumanSize.Format(bytes);
-
-    /// <summary>Decimal units with four digits, as totals have them: 4.263MB.</summary>
-    public static string PreciseSize(double bytes)
-    {
-        string[] units = ["B", "kB", "MB", "GB", "TB", "PB"];
-        var unit = 0;
-        for (; bytes >= 1000 && unit < units.Length - 1; unit++)
-        {
-            bytes /= 1000;
-        }
-
-        return Significant(bytes, 4) + units[unit];
-    }
-
-    /// <summary>Binary units: 1.5MiB.</summary>
-    public static string BinarySize(double bytes)
-    {
-        string[] units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
-        var unit = 0;
-        for (; bytes >= 1024 && unit < units.Length - 1; unit++)
-        {
-            bytes /= 1024;
-        }
-
-        return Significant(bytes, 4) + units[unit];
-    }
-
     /// <summary>
     /// Prints a number with at most this many significant digits and without trailing zeros, like %.4g in Go.
     /// </summary>
-    public static string Significant(double number, int digits) => number.ToString("G" + digits, CultureInfo.InvariantCulture);
+    private static string Significant(double number, int digits) => number.ToString("G" + digits, CultureInfo.InvariantCulture);
 
     /// <summary>Prints a time with its zone, like Go: 2024-05-01 12:00:00 +0000 UTC.</summary>
     public static string Time(DateTimeOffset time, TimeZoneInfo zone)
@@ -92,7 +41,7 @@ internal static class Units
         Time(time, zone).Insert("yyyy-MM-dd HH:mm:ss".Length, time.ToString(".FFFFFFF", CultureInfo.InvariantCulture));
 
     /// <summary>Prints how long ago a time was: 3 days ago.</summary>
-    public static string Age(DateTimeOffset then, TimeProvider time) => Duration(time.GetUtcNow() - then) + " ago";
+    public static string Age(DateTimeOffset then, TimeProvider time) => HumanUnits.Duration(time.GetUtcNow() - then) + " ago";
 
     /// <summary>Returns the first twelve characters of an id, without its algorithm.</summary>
     public static string ShortId(string id)

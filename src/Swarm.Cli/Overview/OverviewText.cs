@@ -1,5 +1,5 @@
 using Swarm.Api.Wire;
-using Swarm.Cli.Output;
+using Swarm.Contracts.Values;
 using Swarm.Model;
 using static System.FormattableString;
 
@@ -21,7 +21,11 @@ internal static class OverviewText
 {
     private const int MaxProblems = 5;
 
-    private static readonly OverviewColumns Columns = new(bytes => Units.BinarySize(bytes), cpus => Invariant($"{cpus * 100:0.0}%"), "-");
+    private static readonly OverviewColumns Columns = new(
+        bytes => HumanUnits.BinarySize(bytes),
+        cpus => Invariant($"{cpus * 100:0.0}%"),
+        "-"
+    );
 
     internal static string Summary(ClusterOverview cluster) =>
         $"{cluster.Nodes.Count(node => node.State == "ready")}/{cluster.Nodes.Count} nodes ready, "

@@ -1,6 +1,7 @@
 using System.Text;
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
+using Swarm.Contracts.Values;
 
 namespace Swarm.Cli.Services;
 
@@ -114,7 +115,7 @@ internal sealed class ServiceText
 
         static string? Cpus(long? billionths) => billionths > 0 ? $"  CPU:\t\t{billionths / 1e9}" : null;
 
-        static string? Memory(long? bytes) => bytes > 0 ? $"  Memory:\t{Units.BinarySize(bytes.Value)}" : null;
+        static string? Memory(long? bytes) => bytes > 0 ? $"  Memory:\t{HumanUnits.BinarySize(bytes.Value)}" : null;
     }
 
     private void Health(HealthConfig? check)

@@ -1,5 +1,6 @@
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
+using Swarm.Contracts.Values;
 
 namespace Swarm.Cli.Services;
 
@@ -98,7 +99,7 @@ internal sealed class TaskList(Session session, bool isUntruncated, bool resolve
             {
                 "CurrentState",
                 "CURRENT STATE",
-                row => $"{Capitalize(row.Task.Status?.State)} {Units.Duration(Age(row.Task)).ToLowerInvariant()} ago"
+                row => $"{Capitalize(row.Task.Status?.State)} {HumanUnits.Duration(Age(row.Task)).ToLowerInvariant()} ago"
             },
             { "Error", "ERROR", row => Error(row.Task.Status?.Err ?? "") },
             {

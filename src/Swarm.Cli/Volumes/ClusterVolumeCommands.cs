@@ -2,6 +2,7 @@ using System.Net;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Cli.Output;
+using Swarm.Contracts.Values;
 
 namespace Swarm.Cli.Volumes;
 
@@ -14,7 +15,7 @@ internal static class ClusterVolumeCommands
             { "Name", "VOLUME NAME", volume => volume.Name },
             { "Node", "NODE", volume => volume.Node },
             { "State", "STATE", volume => volume.State },
-            { "Size", "SIZE", volume => volume.Size is { } size ? Units.Size(size) : "N/A" },
+            { "Size", "SIZE", volume => volume.Size is { } size ? HumanUnits.Size(size) : "N/A" },
             { "Users", "USERS", volume => string.Join(",", volume.Users) },
             { "Note", "NOTE", volume => volume.Note },
             { "Mountpoint", "MOUNTPOINT", volume => volume.Mountpoint ?? "" },

@@ -1,5 +1,6 @@
 using Swarm.Api.Client;
 using Swarm.Cli.Output;
+using Swarm.Contracts.Values;
 using Swarm.Engine.Volumes;
 
 namespace Swarm.Cli.Volumes;
@@ -66,7 +67,7 @@ internal static class VolumeCommands
             { "Labels", "LABELS", volume => Labels.Text(volume.Labels) },
             { "Label", "", volume => Labels.Function(volume.Labels) },
             { "Links", "LINKS", volume => volume.UsageData?.RefCount.ToString() ?? "N/A" },
-            { "Size", "SIZE", volume => volume.UsageData is { } usage ? Units.Size(usage.Size) : "N/A" },
+            { "Size", "SIZE", volume => volume.UsageData is { } usage ? HumanUnits.Size(usage.Size) : "N/A" },
             { "Availability", "AVAILABILITY", _ => "N/A" },
             { "Group", "GROUP", _ => "N/A" },
             { "Status", "STATUS", _ => "N/A" },

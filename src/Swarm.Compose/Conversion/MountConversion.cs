@@ -1,7 +1,7 @@
-using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Compose.Loading;
 using Swarm.Compose.Tree;
+using Swarm.Engine;
 using SourceKind = Swarm.Model.SourceKind;
 
 namespace Swarm.Compose.Conversion;
@@ -185,7 +185,7 @@ internal static class MountConversion
         {
             options = option.Split('=', 2) switch
             {
-                ["size", var size] when HumanSize.TryParse(size, out var bytes) => (options ?? new TmpfsOptions()) with
+                ["size", var size] when ByteSize.TryParse(size, out var bytes) => (options ?? new TmpfsOptions()) with
                 {
                     SizeBytes = bytes,
                 },

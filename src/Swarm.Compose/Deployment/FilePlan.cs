@@ -1,6 +1,6 @@
-using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Compose.Conversion;
+using Swarm.Contracts.Values;
 
 namespace Swarm.Compose.Deployment;
 
@@ -54,7 +54,7 @@ internal sealed class FilePlan
 
     /// <summary>Returns the path and the size of an archive of the project, or <c>null</c> for other files.</summary>
     internal static string? ArchiveText(StackFile file) =>
-        file.Labels.GetValueOrDefault(Model.ProjectLabels.Path) is { } path ? $"{path} ({HumanSize.Format(file.Content!.Length)})" : null;
+        file.Labels.GetValueOrDefault(Model.ProjectLabels.Path) is { } path ? $"{path} ({HumanUnits.Size(file.Content!.Length)})" : null;
 
     internal void Created(StackFile file, string id) => Versions[file.Key] = Versions[file.Key] with { Id = id };
 

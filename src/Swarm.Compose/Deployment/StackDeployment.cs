@@ -3,6 +3,7 @@ using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Compose.Conversion;
 using Swarm.Compose.Transport;
+using Swarm.Contracts.Values;
 
 namespace Swarm.Compose.Deployment;
 
@@ -124,7 +125,7 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
         await RemoveUnusedAsync(plan.Configs, needed, data: null, id => client.RemoveConfigAsync(id, cancellation));
     }
 
-    private static string TextOf(DataUpload upload, long size) => $"{upload.Source} ({HumanSize.Format(size)}) to volume {upload.Volume}";
+    private static string TextOf(DataUpload upload, long size) => $"{upload.Source} ({HumanUnits.Size(size)}) to volume {upload.Volume}";
 
     /// <summary>The data arrives before any service changes, so that no task can start without it.</summary>
     private async Task SendDataAsync(StackPlan plan, StackCheck? check, CancellationToken cancellation)

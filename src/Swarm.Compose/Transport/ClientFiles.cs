@@ -1,8 +1,8 @@
 using System.IO.Enumeration;
 using System.Text;
-using Swarm.Api.Client;
-using Swarm.Images.Archives;
 using static Swarm.Images.Archives.DirectoryCalls;
+using Swarm.Contracts.Values;
+using Swarm.Images.Archives;
 
 namespace Swarm.Compose.Transport;
 
@@ -64,7 +64,7 @@ internal sealed record ClientFiles(string Full, string Real, bool Exists, bool I
         {
             if (archive.Length + entry.Size + TarBlock > Model.ProjectLabels.MaxArchiveBytes)
             {
-                throw new IOException($"it is larger than {HumanSize.Format(Model.ProjectLabels.MaxArchiveBytes)}");
+                throw new IOException($"it is larger than {HumanUnits.Size(Model.ProjectLabels.MaxArchiveBytes)}");
             }
 
             var own = IsFile ? Encoding.UTF8.GetBytes(Path.GetFileName(Full)) : entry.Name;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Swarm.Api.Client;
+using Swarm.Engine;
 using Swarm.Images;
 
 namespace Swarm.Compose.Tree;
@@ -76,7 +76,7 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
 
     /// <summary>Reads a size. Returns bytes.</summary>
     internal long? Bytes(string key) =>
-        Read<long>(key, text => HumanSize.TryParse(text, out var bytes) ? bytes : null, "a size such as 64m");
+        Read<long>(key, text => ByteSize.TryParse(text, out var bytes) ? bytes : null, "a size such as 64m");
 
     /// <summary>Reads a file mode. Strings are octal. Numbers follow YAML 1.1: 0440 is octal, 440 is decimal.</summary>
     internal uint? Mode(string key) =>

@@ -1,5 +1,5 @@
-using Swarm.Api.Client;
 using Swarm.Builder;
+using Swarm.Contracts.Values;
 using Swarm.Engine.Containers;
 using Swarm.RegistryServer.Content;
 using Swarm.Rpc.Work;
@@ -19,9 +19,9 @@ internal sealed class DiskUse(ContainerEngine engine, BuildCache cache, Registry
         var (ofLogs, ofImages) = (logs.Sum(log => log.Bytes), cache.SizeOfImagesBeside(records));
         var (ofCache, ofRegistry) = (records.Where(record => !record.IsShared).Sum(record => record.Size), registry.Size);
         var text =
-            $"{crowded.Text}; logs take {HumanSize.Format(ofLogs)} and images {HumanSize.Format(ofImages)}"
-            + (ofCache > 0 ? $", the build cache {HumanSize.Format(ofCache)}" : "")
-            + (ofRegistry > 0 ? $", the registry {HumanSize.Format(ofRegistry)}" : "");
+            $"{crowded.Text}; logs take {HumanUnits.Size(ofLogs)} and images {HumanUnits.Size(ofImages)}"
+            + (ofCache > 0 ? $", the build cache {HumanUnits.Size(ofCache)}" : "")
+            + (ofRegistry > 0 ? $", the registry {HumanUnits.Size(ofRegistry)}" : "");
         var largest = new[] { ofLogs, ofImages + ofCache, ofRegistry }.Max();
         if (largest <= (disk.Bytes - disk.FreeBytes) / 100 * LargePercent)
         {

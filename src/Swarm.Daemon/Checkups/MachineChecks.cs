@@ -1,4 +1,4 @@
-using Swarm.Api.Client;
+using Swarm.Contracts.Values;
 using Swarm.Rpc.Work;
 
 namespace Swarm.Daemon.Checkups;
@@ -182,7 +182,7 @@ internal static class MachineChecks
     private static Finding Space(Disk disk)
     {
         const string advice = "remove what is unused (swarm system prune --all), or enlarge the disk";
-        var text = $"{HumanSize.Format(disk.FreeBytes)} of {HumanSize.Format(disk.Bytes)} are free in {disk.Folder}";
+        var text = $"{HumanUnits.Size(disk.FreeBytes)} of {HumanUnits.Size(disk.Bytes)} are free in {disk.Folder}";
         var inodes = $"{disk.FreeInodes} of {disk.Inodes} inodes are free in {disk.Folder}";
         var percent = disk.Bytes / 100;
         return disk switch

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Swarm.Contracts.Values;
 using Swarm.Engine.Configuration;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Engine.Records;
@@ -245,34 +246,17 @@ internal static class ContainerViews
         state.Status switch
         {
             ContainerStatus.Running => "Up "
-                + Age(now - state.StartedAt!.Value)
+                + HumanUnits.Duration(now - state.StartedAt!.Value)
                 + health switch
                 {
                     null => "",
                     { Status: HealthState.Starting } => " (health: starting)",
                     var known => $" ({known.Status})",
                 },
-            ContainerStatus.Paused => $"Up {Age(now - state.StartedAt!.Value)} (Paused)",
-            ContainerStatus.Restarting => $"Restarting ({state.ExitCode}) {Age(now - (state.FinishedAt ?? now))} ago",
-            ContainerStatus.Exited => $"Exited ({state.ExitCode}) {Age(now - (state.FinishedAt ?? now))} ago",
+            ContainerStatus.Paused => $"Up {HumanUnits.Duration(now - state.StartedAt!.Value)} (Paused)",
+            ContainerStatus.Restarting => $"Restarting ({state.ExitCode}) {HumanUnits.Duration(now - (state.FinishedAt ?? now))} ago",
+            ContainerStatus.Exited => $"Exited ({state.ExitCode}) {HumanUnits.Duration(now - (state.FinishedAt ?? now))} ago",
             ContainerStatus.Created => "Created",
             _ => "Dead",
         };
-
-    /// <summary>Formats a duration like Docker's go-units.</summary>
-    private static string Age(TimeSpan age)
-    {
-        var (seconds, minutes, hours) = ((int)age.TotalSeconds, (int)age.TotalMinutes, (int)(age.TotalHours + 0.5));
-        return seconds < 1 ? "Less than a second"
-            : seconds == 1 ? "1 second"
-            : seconds < 60 ? $"{seconds} seconds"
-            : minutes == 1 ? "About a minute"
-            : minutes < 60 ? $"{minutes} minutes"
-            : hours == 1 ? "About an hour"
-            : hours < 48 ? $"{hours} hours"
-            : hours < 14 * 24 ? $"{hours / 24} days"
-            : hours < 60 * 24 ? $"{hours / 24 / 7} weeks"
-            : hours < 730 * 24 ? $"{hours / 24 / 30} months"
-            : $"{(int)age.TotalDays / 365} years";
-    }
 }

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Swarm.Api.Client;
+using Swarm.Engine;
 
 namespace Swarm.Lab.Disks;
 
@@ -32,7 +32,7 @@ public sealed record DiskSpeed(long ReadBytes, long WriteBytes, int Operations)
 
     private static long Bytes(string? text) =>
         text is null or "0" ? 0
-        : HumanSize.TryParse(text.EndsWith("/s", StringComparison.Ordinal) ? text[..^2] : text, out var bytes) && bytes >= MinBytes ? bytes
+        : ByteSize.TryParse(text.EndsWith("/s", StringComparison.Ordinal) ? text[..^2] : text, out var bytes) && bytes >= MinBytes ? bytes
         : throw new LabException($"invalid speed '{text}': use 5m for 5 MiB per second, and at least 4k");
 
     private static string Text(long bytes) =>

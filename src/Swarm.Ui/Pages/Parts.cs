@@ -1,5 +1,5 @@
-using Swarm.Api.Client;
 using Swarm.Api.Wire;
+using Swarm.Contracts.Values;
 
 namespace Swarm.Ui.Pages;
 
@@ -10,7 +10,7 @@ internal static class Parts
     private const int MaxRows = 1000;
 
     /// <summary>The columns that the page shares with `swarm top`. 100 % is one busy CPU.</summary>
-    internal static OverviewColumns Shared { get; } = new(HumanSize.Format, cpus => FormattableString.Invariant($"{cpus * 100:0} %"), "");
+    internal static OverviewColumns Shared { get; } = new(HumanUnits.Size, cpus => FormattableString.Invariant($"{cpus * 100:0} %"), "");
 
     /// <summary>Shows shared columns as text, unless the page has its own columns in the place of one.</summary>
     internal static (string, Func<T, Html>)[] Replace<T>(

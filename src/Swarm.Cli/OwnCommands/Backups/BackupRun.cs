@@ -2,6 +2,7 @@ using System.Net;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Cli.Backups;
+using Swarm.Contracts.Values;
 
 namespace Swarm.Cli.OwnCommands.Backups;
 
@@ -167,7 +168,7 @@ internal sealed class BackupRun(CliContext cli, EngineClient client, BackupLocat
     private Func<VolumeSource, BackupName, long, Task> Reporter(DateTimeOffset? began, CancellationToken cancellation) =>
         async (source, name, size) =>
         {
-            await cli.Out.WriteLineAsync($"Saved {writer.FileOf(name)} ({HumanSize.Format(size)})");
+            await cli.Out.WriteLineAsync($"Saved {writer.FileOf(name)} ({HumanUnits.Size(size)})");
             if (began is { } at)
             {
                 await RecordAsync(new SavedData(at, source.Name, source.NodeId, source.Data.Id), cancellation);
@@ -186,7 +187,7 @@ internal sealed class BackupRun(CliContext cli, EngineClient client, BackupLocat
             plain => plain.WriteAsync(state, cancellation).AsTask(),
             cancellation
         );
-        await cli.Out.WriteLineAsync($"Saved {writer.FileOf(name)} ({HumanSize.Format(size)})");
+        await cli.Out.WriteLineAsync($"Saved {writer.FileOf(name)} ({HumanUnits.Size(size)})");
         return name;
     }
 

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Cli.Backups;
+using Swarm.Contracts.Values;
 
 namespace Swarm.Cli.OwnCommands.Backups;
 
@@ -59,7 +60,7 @@ internal sealed class ContentBackup(CliContext cli, BackupLocation location, str
         }
 
         await cli.Out.WriteLineAsync(
-            $"Images and sent files: {Plural.Of(files.Count, "blob")}, {sizes.Count} new ({HumanSize.Format(sizes.Sum())})"
+            $"Images and sent files: {Plural.Of(files.Count, "blob")}, {sizes.Count} new ({HumanUnits.Size(sizes.Sum())})"
         );
         return files;
     }

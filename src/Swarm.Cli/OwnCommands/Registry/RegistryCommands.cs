@@ -1,6 +1,7 @@
 using System.CommandLine;
-using Swarm.Api.Client;
 using Swarm.Cli.Output;
+using Swarm.Contracts.Values;
+using Swarm.Engine;
 using Command = System.CommandLine.Command;
 
 namespace Swarm.Cli.OwnCommands.Registry;
@@ -86,7 +87,7 @@ internal static class RegistryCommands
     private static string[]? Given(string[]? values) => values is { Length: > 0 } ? values : null;
 
     private static long SizeOf(string text) =>
-        HumanSize.TryParse(text, out var bytes) ? bytes : throw new FormatException($"invalid size '{text}': use 512m or 20g");
+        ByteSize.TryParse(text, out var bytes) ? bytes : throw new FormatException($"invalid size '{text}': use 512m or 20g");
 
     private static Command Disable(CliContext cli) =>
         cli.OnEngine(new Command("disable", "Stop serving the registry, and keep its content and users"), (_, client, cancellation) =>
@@ -113,27 +114,27 @@ internal static class RegistryCommands
         cli.OnEngine(new Command("df", "Show the disk usage of each repository and manager"), async (_, client, cancellation) =>
         {
             var info = await client.RegistryAsync(cancellation);
-            var quota = info.Spec.Quota > 0 ? HumanSize.Format(info.Spec.Quota) : "none";
+            var quota = info.Spec.Quota > 0 ? HumanUnits.Size(info.Spec.Quota) : "none";
             var repositories = new TextTable("REPOSITORY", "TAGS", "SIZE", "QUOTA");
             foreach (var repository in info.Repositories)
             {
-                repositories.Add(repository.Name, $"{repository.Tags.Count}", HumanSize.Format(repository.Size), quota);
+                repositories.Add(repository.Name, $"{repository.Tags.Count}", HumanUnits.Size(repository.Size), quota);
             }
 
             var managers = new TextTable("MANAGER", "SIZE");
             foreach (var node in info.Nodes)
             {
-                managers.Add(node.Hostname.Length > 0 ? node.Hostname : node.Id, HumanSize.Format(node.Size));
+                managers.Add(node.Hostname.Length > 0 ? node.Hostname : node.Id, HumanUnits.Size(node.Size));
             }
 
             repositories.Write(cli.Out);
             await cli.Out.WriteLineAsync();
             managers.Write(cli.Out);
-            await cli.Out.WriteLineAsync($"\nTotal without copies: {HumanSize.Format(info.Size)}");
+            await cli.Out.WriteLineAsync($"\nTotal without copies: {HumanUnits.Size(info.Size)}");
             if (info.UnderreplicatedSize > 0)
             {
                 await cli.Out.WriteLineAsync(
-                    $"With fewer than {info.Spec.Replicas} copies on ready managers: {HumanSize.Format(info.UnderreplicatedSize)}"
+                    $"With fewer than {info.Spec.Replicas} copies on ready managers: {HumanUnits.Size(info.UnderreplicatedSize)}"
                 );
             }
         });

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Swarm.Api.Client;
+using Swarm.Engine;
 using Swarm.Lab.Disks;
 using Swarm.Lab.Nodes;
 
@@ -15,7 +15,7 @@ internal static class LabDiskCommands
     /// <exception cref="FormatException">The text is not a size.</exception>
     public static long? Size(string? text) =>
         text is null ? null
-        : HumanSize.TryParse(text, out var bytes) ? bytes
+        : ByteSize.TryParse(text, out var bytes) ? bytes
         : throw new FormatException($"invalid disk size '{text}': use 512m or 2g");
 
     public static IEnumerable<Command> OfDisks(LabContext context) =>

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
-using Swarm.Cli.Output;
 using Swarm.Cli.OwnCommands;
+using Swarm.Contracts.Values;
 using Swarm.Lab;
 using Swarm.Lab.Nodes;
 using Swarm.Lab.State;
@@ -24,7 +24,7 @@ internal static class LabViewCommands
                     Count(record, LabRole.Manager),
                     Count(record, LabRole.Worker),
                     $"{lab.Running().Count}/{record.Nodes.Length}",
-                    Units.Duration(context.Cli.Time.GetUtcNow() - record.Created) + " ago"
+                    HumanUnits.Duration(context.Cli.Time.GetUtcNow() - record.Created) + " ago"
                 );
             }
 
