@@ -3,17 +3,22 @@ using System.Text.RegularExpressions;
 namespace Swarm.Linux;
 
 /// <summary>A line of proc_pid_mountinfo(5).</summary>
-/// <param name="Root">The part of the file system that is mounted here.</param>
-internal sealed partial record MountInfo(string Root, string Target, string Type, bool IsReadOnly)
+/// <param name="Root">The part of the file system that is mounted here, or the identity of a namespace: net:[4026531840].</param>
+/// <param name="IsShared">Whether mounts below it propagate to its peers.</param>
+public sealed partial record MountInfo(string Root, string Target, string Type, bool IsReadOnly, bool IsShared)
 {
-    internal static List<MountInfo> Read() => [.. File.ReadLines("/proc/self/mountinfo").Select(Parse)];
+    public static List<MountInfo> Read() => [.. File.ReadLines("/proc/self/mountinfo").Select(Parse)];
+
+    /// <summary>Reads the table of a thread that has entered another mount namespace.</summary>
+    public static List<MountInfo> ReadOfThread() => [.. File.ReadLines("/proc/thread-self/mountinfo").Select(Parse)];
 
     /// <summary>The fields are id, parent, device, root, target, options, optional fields, "-", type, source and options.</summary>
-    internal static MountInfo Parse(string line)
+    public static MountInfo Parse(string line)
     {
         var fields = line.Split(' ');
         var separator = Array.IndexOf(fields, "-", 6);
-        return new(Unescape(fields[3]), Unescape(fields[4]), fields[separator + 1], fields[5].Split(',').Contains("ro"));
+        var isShared = fields[6..separator].Any(field => field.StartsWith("shared:", StringComparison.Ordinal));
+        return new(Unescape(fields[3]), Unescape(fields[4]), fields[separator + 1], fields[5].Split(',').Contains("ro"), isShared);
     }
 
     private static string Unescape(string field) => Escape().Replace(field, match => $"{(char)Convert.ToInt32(match.Value[1..], 8)}");

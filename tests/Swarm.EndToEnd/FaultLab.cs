@@ -1,5 +1,6 @@
 using Swarm.Lab;
 using Swarm.Lab.Processes;
+using Swarm.Linux;
 using LabApi = Swarm.Lab.Lab;
 
 namespace Swarm.EndToEnd;
@@ -46,7 +47,7 @@ public sealed class FaultLab : SharedFixture
             '\n',
             [
                 .. Loops(lab),
-                .. MountTable
+                .. MountInfo
                     .Read()
                     .Where(m =>
                         m.Target.Contains($"/{lab}/", StringComparison.Ordinal)

@@ -272,7 +272,7 @@ public sealed class LabFaultTests(FaultLab faults) : IClassFixture<FaultLab>
 
     private static string Quota(LabPaths paths)
     {
-        var roots = MountTable.Read().Where(m => m.Type is "cgroup" or "cgroup2").Select(m => Path.Combine(m.Target, paths.CgroupParent));
+        var roots = MountInfo.Read().Where(m => m.Type is "cgroup" or "cgroup2").Select(m => Path.Combine(m.Target, paths.CgroupParent));
         var file = roots.SelectMany(r => new[] { Path.Combine(r, "cpu.cfs_quota_us"), Path.Combine(r, "cpu.max") }).First(File.Exists);
         return File.ReadAllText(file).Split(' ')[0].Trim();
     }

@@ -1,5 +1,6 @@
 using Swarm.Lab;
 using Swarm.Lab.Processes;
+using Swarm.Linux;
 using LabApi = Swarm.Lab.Lab;
 
 namespace Swarm.EndToEnd;
@@ -76,11 +77,11 @@ public sealed class LabLifeTests(SmallLabFixture lab) : IClassFixture<SmallLabFi
     private string Leftovers()
     {
         var lines = new List<string>();
-        lines.AddRange(MountTable.Read().Select(m => $"mount {m.Target} {m.Type}"));
+        lines.AddRange(MountInfo.Read().Select(m => $"mount {m.Target} {m.Type}"));
         lines.AddRange(EntriesOf(MountTable.NamespaceFolder).Select(n => "namespace " + n));
         lines.AddRange(EntriesOf("/var/lib/swarm/labs").Concat(EntriesOf("/run/swarm/labs")).Select(n => "folder " + n));
         lines.AddRange(
-            MountTable
+            MountInfo
                 .Read()
                 .Where(m => m.Type is "cgroup" or "cgroup2")
                 .SelectMany(m => Directory.EnumerateDirectories(m.Target, "swarm-*"))

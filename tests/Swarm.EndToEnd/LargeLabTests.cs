@@ -1,5 +1,5 @@
 using Swarm.Lab;
-using Swarm.Lab.Processes;
+using Swarm.Linux;
 using LabApi = Swarm.Lab.Lab;
 
 namespace Swarm.EndToEnd;
@@ -27,7 +27,7 @@ public sealed class LargeLabTests
         {
             await DockerAsync("w1", "run", "-d", "--name", "kept", "busybox", "sh", "-c", "echo before >/file; sleep infinity");
             var root = await DockerAsync("w1", "inspect", "-f", "{{.GraphDriver.Data.MergedDir}}", "kept");
-            Assert.Contains(MountTable.Read(), mount => mount.Target == root);
+            Assert.Contains(MountInfo.Read(), mount => mount.Target == root);
             Assert.DoesNotContain(lab.Paths("w16").Home + "/", MountsOf(lab, "w1"), StringComparison.Ordinal);
             Assert.DoesNotContain(lab.Paths("w1").Home + "/", MountsOf(lab, "w16"), StringComparison.Ordinal);
 
@@ -39,7 +39,7 @@ public sealed class LargeLabTests
             await lab.KillAsync(["w1"], daemonOnly: false, CancellationToken.None);
             await lab.RestartAsync(["w1"], CancellationToken.None);
             await DockerAsync("w1", "start", "kept");
-            Assert.Contains(MountTable.Read(), mount => mount.Target == root);
+            Assert.Contains(MountInfo.Read(), mount => mount.Target == root);
             Assert.DoesNotContain(root, MountsOf(lab, "w16"), StringComparison.Ordinal);
 
             await lab.StopAsync(CancellationToken.None);
@@ -52,7 +52,7 @@ public sealed class LargeLabTests
             await LabApi.DownAsync(_host, Name, CancellationToken.None);
         }
 
-        Assert.DoesNotContain(MountTable.Read(), mount => mount.Target.Contains(Name, StringComparison.Ordinal));
+        Assert.DoesNotContain(MountInfo.Read(), mount => mount.Target.Contains(Name, StringComparison.Ordinal));
     }
 
     private static string MountsOf(LabApi lab, string node) => File.ReadAllText($"/proc/{lab.Record.Node(node).Daemon!.Pid}/mountinfo");

@@ -43,7 +43,7 @@ internal sealed class MountStorage(ContainerEngine engine, DockerPaths docker)
         // Of several mounts at one place, the last covers the others. A changed root may have no line at all.
         MountInfo MountOf(string place) =>
             table.Where(mount => MountPaths.Contains(mount.Target, place)).OrderBy(mount => mount.Target.Length).LastOrDefault()
-            ?? new("/", "/", "", IsReadOnly: false);
+            ?? new("/", "/", "", IsReadOnly: false, IsShared: false);
     }
 
     /// <summary>Notes in a request what is behind its mounts now. After a reboot, a file server may be missing.</summary>

@@ -140,12 +140,8 @@ internal sealed class ContainerView : IDisposable
     /// </summary>
     private static void ReleaseOtherRoots(string rootfs, HashSet<string> own)
     {
-        const int mountPoint = 4;
-        foreach (
-            var line in File.ReadAllLines("/proc/thread-self/mountinfo").Where(l => l.Contains(" - overlay ", StringComparison.Ordinal))
-        )
+        foreach (var path in MountInfo.ReadOfThread().Where(mount => mount.Type == "overlay").Select(mount => mount.Target))
         {
-            var path = line.Split(' ')[mountPoint];
             if (!own.Contains(path) && path != "/" && Path.GetFileName(path) == Path.GetFileName(rootfs))
             {
                 MountNamespace.DetachLazy(path);

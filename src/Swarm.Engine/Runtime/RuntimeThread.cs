@@ -73,19 +73,8 @@ public sealed class RuntimeThread : IDisposable
     private static bool HidesUnifiedTree(CgroupLayout layout, bool hasCrun) =>
         hasCrun && layout is { Mode: CgroupMode.Hybrid, UnifiedHasControllers: true };
 
-    /// <summary>
-    /// Returns whether a path is a shared mount. In proc_pid_mountinfo(5) the fifth field is the mount point, and
-    /// "shared:N" an optional field.
-    /// </summary>
-    private static bool IsSharedMount(string path)
-    {
-        var wanted = Path.GetFullPath(path);
-        return File.ReadLines("/proc/self/mountinfo")
-            .Select(line => line.Split(' '))
-            .Any(fields =>
-                fields[4] == wanted && fields.Skip(6).TakeWhile(f => f != "-").Any(f => f.StartsWith("shared:", StringComparison.Ordinal))
-            );
-    }
+    private static bool IsSharedMount(string path) =>
+        MountInfo.Read().Exists(mount => mount.IsShared && mount.Target == Path.GetFullPath(path));
 
     /// <summary>
     /// Replaces the cgroup mounts by a folder with only the v1 hierarchies. Unmounting the unified tree is not enough:

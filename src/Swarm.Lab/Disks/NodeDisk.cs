@@ -35,7 +35,7 @@ internal sealed class NodeDisk(LabPaths paths, long bytes, TimeProvider time)
         {
             // Only the parent is resolved, because a broken disk cannot be opened.
             var data = Path.Combine(MountTable.RealPath(paths.Home), Path.GetFileName(paths.Data));
-            return MountTable.Read().Any(m => m.Target == data && m.Type == "ext4");
+            return MountInfo.Read().Any(m => m.Target == data && m.Type == "ext4");
         }
     }
 

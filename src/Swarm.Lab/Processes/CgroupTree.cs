@@ -1,4 +1,5 @@
 using System.Globalization;
+using Swarm.Linux;
 
 namespace Swarm.Lab.Processes;
 
@@ -54,7 +55,7 @@ internal static class CgroupTree
     /// <remarks>A lab without root has none. Those of the same name belong to a lab of root.</remarks>
     private static List<string> Folders(string path) =>
         [
-            .. MountTable
+            .. MountInfo
                 .Read()
                 .Where(m => m.Type is "cgroup" or "cgroup2" && UserSession.Current is null)
                 .Select(m => Path.Combine(m.Target, path))

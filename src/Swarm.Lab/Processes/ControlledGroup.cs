@@ -1,4 +1,5 @@
 using System.Globalization;
+using Swarm.Linux;
 
 namespace Swarm.Lab.Processes;
 
@@ -21,7 +22,7 @@ internal sealed record ControlledGroup(string Folder, bool IsUnified)
         IEnumerable<int> daemons
     )
     {
-        var opened = MountTable
+        var opened = MountInfo
             .Read()
             .Where(m => m.Type is "cgroup" or "cgroup2")
             .Select(m => (m.Target, IsUnified: m.Type == "cgroup2"))

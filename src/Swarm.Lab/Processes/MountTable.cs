@@ -3,13 +3,7 @@ using Swarm.Linux;
 
 namespace Swarm.Lab.Processes;
 
-/// <param name="Root">
-/// Part of the file system that is mounted here. For a bound namespace, its identity, such as net:[4026531840].
-/// </param>
-/// <param name="Type">File system type: overlay, nsfs, cgroup...</param>
-public sealed record MountEntry(string Root, string Target, string Type);
-
-/// <summary>Reads the mounts of this machine (proc_pid_mountinfo(5)) and detaches them (umount2(2)).</summary>
+/// <summary>Finds mounts of this machine and detaches them (umount2(2)).</summary>
 public static partial class MountTable
 {
     /// <summary>Directory with the names of network namespaces. For root, it is that of `ip netns` (ip-netns(8)).</summary>
@@ -19,25 +13,23 @@ public static partial class MountTable
     private const int NotMounted = 22;
     private const int NoSuchFile = 2;
 
-    public static IReadOnlyList<MountEntry> Read() => [.. File.ReadLines("/proc/self/mountinfo").Select(Parse)];
-
     /// <summary>Returns the identity of a named network namespace, or null if it does not exist.</summary>
-    public static string? NamespaceAt(string name) => NamespaceAt(name, Read());
+    public static string? NamespaceAt(string name) => NamespaceAt(name, MountInfo.Read());
 
-    internal static string? NamespaceAt(string name, IReadOnlyList<MountEntry> mounts)
+    internal static string? NamespaceAt(string name, IReadOnlyList<MountInfo> mounts)
     {
         var file = Path.Combine(RealPath(NamespaceFolder), name);
         return mounts.LastOrDefault(m => m.Type == "nsfs" && m.Target == file)?.Root;
     }
 
     /// <summary>Returns the mounts at or below a directory.</summary>
-    internal static IEnumerable<MountEntry> In(string directory)
+    internal static IEnumerable<MountInfo> In(string directory)
     {
         var real = RealPath(directory);
-        return Read().Where(mount => NodeProcesses.IsInside(mount.Target, real));
+        return MountInfo.Read().Where(mount => NodeProcesses.IsInside(mount.Target, real));
     }
 
-    internal static bool IsMountPoint(string directory) => Read().Select(mount => mount.Target).Contains(RealPath(directory));
+    internal static bool IsMountPoint(string directory) => MountInfo.Read().Select(mount => mount.Target).Contains(RealPath(directory));
 
     /// <summary>Returns a directory's path as the table has it, without symbolic links.</summary>
     internal static string RealPath(string directory) => Directory.Exists(directory) ? RealDirectory.Create(directory) : directory;
@@ -58,12 +50,6 @@ public static partial class MountTable
         {
             throw new LabException($"cannot delete {folder}: {left.Target} is still mounted");
         }
-    }
-
-    internal static MountEntry Parse(string line)
-    {
-        var mount = MountInfo.Parse(line);
-        return new MountEntry(mount.Root, mount.Target, mount.Type);
     }
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

@@ -1,9 +1,11 @@
+using Swarm.Linux;
+
 namespace Swarm.Lab.Processes;
 
 /// <summary>The running processes of this machine. Reading them is slow, so one census serves the searches for many nodes.</summary>
 internal sealed class ProcessCensus
 {
-    private readonly IReadOnlyList<MountEntry> _mounts = MountTable.Read();
+    private readonly IReadOnlyList<MountInfo> _mounts = MountInfo.Read();
     private readonly List<(ProcessEntry Process, string? Network, string[] Cgroups)> _running =
     [
         .. ProcFs

@@ -1,5 +1,6 @@
 using Swarm.Lab.Network;
 using Swarm.Lab.Processes;
+using Swarm.Linux;
 
 namespace Swarm.Lab.Tests.Network;
 
@@ -13,7 +14,7 @@ public sealed class NamespaceDirectoryTests
         try
         {
             Parallel.For(0, 8, _ => NamespaceDirectory.Prepare(folder["netns"]));
-            Assert.Single(MountTable.Read(), mount => mount.Target == folder["netns"]);
+            Assert.Single(MountInfo.Read(), mount => mount.Target == folder["netns"]);
         }
         finally
         {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Swarm.Lab.Processes;
+using Swarm.Linux;
 
 namespace Swarm.Lab.Tests.Processes;
 
@@ -10,7 +11,7 @@ public sealed class ContainerHostTests
     {
         Requires.Root();
         var name = $"swarm-test-{Guid.NewGuid():N}";
-        var top = Path.Combine(MountTable.Read().First(mount => mount.Type == "cgroup2").Target, name);
+        var top = Path.Combine(MountInfo.Read().First(mount => mount.Type == "cgroup2").Target, name);
         using var process = Process.Start("sleep", "600");
         try
         {
