@@ -3,6 +3,7 @@ using Swarm.Chaos.Probes;
 using Swarm.Chaos.Stacks;
 using Swarm.Lab.Containers;
 using Swarm.Lab.Network;
+using Swarm.Linux;
 using Swarm.Networking.Netlink;
 using Swarm.Networking.Nftables;
 
@@ -76,7 +77,7 @@ internal sealed class TestNetwork(StackShell shell, ClientNetwork network) : IAs
             file,
             new FileStreamOptions { Mode = FileMode.OpenOrCreate, Options = FileOptions.DeleteOnClose }
         );
-        return (process.ExitCode, await LocalCommand.ReadAsync(output, MaxOutput, CancellationToken.None));
+        return (process.ExitCode, await ProgramCall.ReadEndAsync(output, MaxOutput, CancellationToken.None));
     }
 
     public async ValueTask DisposeAsync()

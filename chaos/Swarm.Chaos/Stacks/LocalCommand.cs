@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text;
 using Swarm.Chaos.Probes;
 using Swarm.Lab.Processes;
 using Swarm.Linux;
@@ -25,22 +24,9 @@ internal static class LocalCommand
         int maxOutput = ContainerCalls.MaxOutput
     )
     {
-        using var process = Start(network, command, variables);
-        process.StandardInput.Close();
-        try
-        {
-            var texts = await Task.WhenAll(
-                ReadAsync(process.StandardOutput, maxOutput, cancellation),
-                ReadAsync(process.StandardError, maxOutput, cancellation)
-            );
-            await process.WaitForExitAsync(cancellation);
-            return (process.ExitCode, string.Concat(texts));
-        }
-        catch (OperationCanceledException)
-        {
-            process.Kill(entireProcessTree: true);
-            throw;
-        }
+        var call = new ProgramCall(InfoOf(command, variables)) { Start = info => StartIn(network, info, lines: ""), MaxOutput = maxOutput };
+        var result = await call.RunAsync(cancellation);
+        return (result.ExitCode, result.Output + result.Error);
     }
 
     /// <summary>Starts a program whose three standard streams are pipes.</summary>
@@ -51,7 +37,9 @@ internal static class LocalCommand
         CommandSpec command,
         IReadOnlyDictionary<string, string> variables,
         string resolver = ""
-    )
+    ) => StartIn(network, InfoOf(command, variables), resolver);
+
+    private static ProcessStartInfo InfoOf(CommandSpec command, IReadOnlyDictionary<string, string> variables)
     {
         var info = new ProcessStartInfo(ProgramOf(command.Arguments[0], command.Folder), command.Arguments.Skip(1))
         {
@@ -65,30 +53,17 @@ internal static class LocalCommand
             info.Environment[name] = value;
         }
 
-        return network is null ? Start(info) : StartInside(network, info, resolver);
-    }
-
-    /// <summary>Reads a whole stream and keeps its end, where a program says why it failed.</summary>
-    public static async Task<string> ReadAsync(StreamReader stream, int maxLength, CancellationToken cancellation)
-    {
-        var (text, buffer) = (new StringBuilder(), new char[4096]);
-        while (await stream.ReadAsync(buffer, cancellation) is > 0 and var count)
-        {
-            text.Append(buffer, 0, count);
-            if (text.Length / 2 > maxLength)
-            {
-                text = new StringBuilder(End());
-            }
-        }
-
-        return End();
-
-        string End() => text.ToString(Math.Max(0, text.Length - maxLength), Math.Min(text.Length, maxLength));
+        return info;
     }
 
     /// <summary>A child process inherits the namespaces of the thread that starts it. The thread ends afterwards.</summary>
-    private static Process StartInside(ClientNetwork network, ProcessStartInfo info, string lines)
+    private static Process StartIn(ClientNetwork? network, ProcessStartInfo info, string lines)
     {
+        if (network is null)
+        {
+            return Start(info);
+        }
+
         info.Environment[LabNamespaces.Variable] = $"{Environment.ProcessId}";
         var resolver = Path.GetTempFileName();
         try

@@ -3,13 +3,18 @@ using System.Text;
 using Swarm.Chaos.Histories;
 using Swarm.Chaos.Probes;
 using Swarm.Chaos.Stacks;
+using Swarm.Linux;
 
 namespace Swarm.Chaos.Stores;
 
 /// <summary>Writes each operation as a line to a program, which answers with a line.</summary>
 internal sealed class ProgramConnection(Process program) : IStoreConnection
 {
-    private readonly Task<string> _errors = LocalCommand.ReadAsync(program.StandardError, ContainerCalls.MaxOutput, CancellationToken.None);
+    private readonly Task<string> _errors = ProgramCall.ReadEndAsync(
+        program.StandardError,
+        ContainerCalls.MaxOutput,
+        CancellationToken.None
+    );
     private readonly char[] _buffer = new char[4096];
 
     public async Task<StoreAnswer> AskAsync(StoreRequest request, CancellationToken cancellation)

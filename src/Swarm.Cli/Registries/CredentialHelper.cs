@@ -1,5 +1,5 @@
 using System.ComponentModel;
-using System.Diagnostics;
+using Swarm.Linux;
 
 namespace Swarm.Cli.Registries;
 
@@ -10,21 +10,12 @@ internal static class CredentialHelper
     /// <exception cref="CommandException">The helper cannot run, or refuses.</exception>
     public static async Task RunAsync(string helper, string action, string input, CancellationToken cancellation)
     {
-        var start = new ProcessStartInfo($"docker-credential-{helper}", [action])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-        };
         try
         {
-            using var process = Process.Start(start)!;
-            await process.StandardInput.WriteAsync(input);
-            process.StandardInput.Close();
-            var answer = await process.StandardOutput.ReadToEndAsync(cancellation);
-            await process.WaitForExitAsync(cancellation);
-            if (process.ExitCode != 0)
+            var call = new ProgramCall($"docker-credential-{helper}", action) { Input = input, SharesError = true };
+            if (await call.RunAsync(cancellation) is { ExitCode: not 0 } result)
             {
-                throw new CommandException($"docker-credential-{helper} {action} failed: {answer.Trim()}");
+                throw new CommandException($"docker-credential-{helper} {action} failed: {result.Output.Trim()}");
             }
         }
         catch (Win32Exception e)

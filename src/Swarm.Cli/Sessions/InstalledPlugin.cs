@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Swarm.Engine.Configuration;
@@ -90,29 +89,16 @@ internal sealed record InstalledPlugin(string Name, string Path, JsonElement Met
     /// <exception cref="IOException">The plugin failed, or did not end.</exception>
     private static string Run(string path)
     {
-        var start = new ProcessStartInfo(path, ["docker-cli-plugin-metadata"])
+        using var timeout = new CancellationTokenSource(MetadataTimeout);
+        try
         {
-            // The client's input is meant for the command that follows.
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        using var process = Process.Start(start)!;
-        process.StandardInput.Close();
-        process.BeginErrorReadLine(); // discards messages, which would block the plugin once the pipe is full
-        var output = process.StandardOutput.ReadToEndAsync();
-        if (Task.WaitAny([output], MetadataTimeout) < 0 || !process.WaitForExit(MetadataTimeout))
+            var result = new ProgramCall(path, "docker-cli-plugin-metadata").Run(timeout.Token);
+            return result.ExitCode == 0 ? result.Output : throw new IOException($"exit status {result.ExitCode}");
+        }
+        catch (OperationCanceledException)
         {
-            process.Kill(entireProcessTree: true);
             throw new IOException($"no answer within {MetadataTimeout.TotalSeconds} seconds");
         }
-
-        if (process.ExitCode != 0)
-        {
-            throw new IOException($"exit status {process.ExitCode}");
-        }
-
-        return output.GetAwaiter().GetResult();
     }
 
     private InstalledPlugin Checked()

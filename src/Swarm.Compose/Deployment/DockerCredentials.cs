@@ -1,6 +1,5 @@
 using System.Buffers.Text;
 using System.ComponentModel;
-using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Swarm.Engine.Configuration;
@@ -175,34 +174,24 @@ public sealed class DockerCredentials
 
     private static Credentials? RunHelper(string helper, string server, TimeSpan timeout)
     {
-        var start = new ProcessStartInfo($"docker-credential-{helper}", ["get"])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
+        using var limit = new CancellationTokenSource(timeout);
         try
         {
-            using var process = Process.Start(start)!;
-            process.StandardInput.Write(server);
-            process.StandardInput.Close();
-            process.BeginErrorReadLine(); // discards messages, which would block the helper once the pipe is full
-            var output = process.StandardOutput.ReadToEndAsync();
-            if (!process.WaitForExit(timeout) || Task.WaitAny([output], timeout) < 0)
-            {
-                process.Kill(entireProcessTree: true);
-                throw new ComposeException($"docker-credential-{helper} did not answer within {timeout.TotalSeconds} seconds");
-            }
+            var result = new ProgramCall($"docker-credential-{helper}", "get") { Input = server }.Run(limit.Token);
 
             // A helper without credentials for the server prints a message and fails.
-            if (process.ExitCode != 0)
+            if (result.ExitCode != 0)
             {
                 return null;
             }
 
-            using var json = JsonDocument.Parse(output.GetAwaiter().GetResult());
+            using var json = JsonDocument.Parse(result.Output);
             var (user, secret) = (Text(json.RootElement, "Username") ?? "", Text(json.RootElement, "Secret") ?? "");
             return user == TokenUser ? new Credentials("", "", secret) : new Credentials(user, secret, "");
+        }
+        catch (OperationCanceledException)
+        {
+            throw new ComposeException($"docker-credential-{helper} did not answer within {timeout.TotalSeconds} seconds");
         }
         catch (Exception e) when (e is Win32Exception or IOException or JsonException)
         {

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Swarm.Linux;
@@ -182,22 +181,12 @@ internal sealed partial record Machine
             return null;
         }
 
-        using var process = new Process();
-        process.StartInfo = new ProcessStartInfo(nft, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
         try
         {
-            process.Start();
-            var output = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(limit), process.StandardError.ReadToEndAsync(limit));
-            await process.WaitForExitAsync(limit);
-            return process.ExitCode == 0 ? output[0] : null;
+            return await new ProgramCall(nft, arguments).RunAsync(limit) is { ExitCode: 0 } result ? result.Output : null;
         }
-        catch (Win32Exception)
+        catch (Exception e) when (e is Win32Exception or OperationCanceledException)
         {
-            return null;
-        }
-        catch (OperationCanceledException)
-        {
-            process.Kill();
             return null;
         }
     }

@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
-using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using Swarm.Images.Archives;
+using Swarm.Linux;
 using Swarm.Registry;
 
 namespace Swarm.Images.Images;
@@ -173,12 +173,10 @@ public static class BusyboxImage
 
     private static List<string> Applets(string busyboxPath)
     {
-        using var process = Process.Start(new ProcessStartInfo(busyboxPath, ["--list"]) { RedirectStandardOutput = true })
-            ?? throw new InvalidDataException($"{busyboxPath} could not be started");
-        var lines = process.StandardOutput.ReadToEnd().Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        process.WaitForExit();
+        var result = new ProgramCall(busyboxPath, "--list").Run();
+        var lines = result.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         var applets = lines.Where(line => line != "busybox" && !line.Contains('/')).Distinct().Order(StringComparer.Ordinal).ToList();
-        return process.ExitCode == 0 && applets.Contains("sh")
+        return result.ExitCode == 0 && applets.Contains("sh")
             ? applets
             : throw new InvalidDataException($"{busyboxPath} is not a busybox with a shell");
     }

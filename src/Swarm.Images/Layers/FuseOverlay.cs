@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using Microsoft.Win32.SafeHandles;
-using Swarm.Images.Archives;
 using static Swarm.Images.Archives.DirectoryCalls;
+using Swarm.Images.Archives;
+using Swarm.Linux;
 
 namespace Swarm.Images.Layers;
 
@@ -26,16 +27,13 @@ internal static class FuseOverlay
 
         // With the kernel's write-back cache, a commit would miss what a container has written to a file that is still open.
         var options = $"writeback=0,lowerdir={string.Join(':', lowers)},upperdir={upper},workdir={work}";
-        var start = new ProcessStartInfo("/usr/bin/env", ["fuse-overlayfs", "-o", options, target]) { RedirectStandardError = true };
+        var start = new ProcessStartInfo("/usr/bin/env", ["fuse-overlayfs", "-o", options, target]);
 
         // The false clock of a lab's node would shift the times of files.
         start.Environment.Remove("LD_PRELOAD");
-        using var process = Process.Start(start) ?? throw new IOException("fuse-overlayfs did not start");
-        var errors = process.StandardError.ReadToEnd().Trim().ReplaceLineEndings("; ");
-        process.WaitForExit();
-        if (process.ExitCode != 0)
+        if (new ProgramCall(start).Run() is { ExitCode: not 0 } result)
         {
-            var reason = process.ExitCode == NotFound ? "install the package fuse-overlayfs" : errors;
+            var reason = result.ExitCode == NotFound ? "install the package fuse-overlayfs" : result.Error.Trim().ReplaceLineEndings("; ");
             throw new IOException($"cannot mount {target} with fuse-overlayfs: {reason}");
         }
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
@@ -111,10 +110,10 @@ public sealed class ContainerLink : IDisposable
         // The interface goes last, because another link can then take its position.
         foreach (var source in Sources)
         {
-            _ = NetworkTool.Run(_space.Start, "ip", "rule", "del", "priority", Table, "iif", source); // missing if it was never added
+            _ = new ProgramCall("ip", "rule", "del", "priority", Table, "iif", source) { Start = _space.Start }.Run(); // missing if it was never added
         }
 
-        _ = NetworkTool.Run(_space.Start, "nft", "delete", "table", "ip", Name);
+        _ = new ProgramCall("nft", "delete", "table", "ip", Name) { Start = _space.Start }.Run();
         using (var route = RouteSocket.In(_space))
         {
             route.TryDeleteLink(Name); // ends the thread
@@ -174,7 +173,12 @@ public sealed class ContainerLink : IDisposable
                 }
             }
             """;
-        if (NetworkTool.Run(_space.Start, "nft", rules) is { } error)
+        if (
+            new ProgramCall("nft", rules) { Start = _space.Start }
+                .Run()
+                .Failure is
+            { } error
+        )
         {
             throw new IOException($"nft cannot change the container's network: {error}");
         }
@@ -217,16 +221,14 @@ public sealed class ContainerLink : IDisposable
     /// <summary>Runs commands of ip(8) in one process.</summary>
     private void RunBatch(IEnumerable<string> commands)
     {
-        using var process = _space.Start(
-            new ProcessStartInfo("ip", ["-batch", "-"]) { RedirectStandardInput = true, RedirectStandardError = true }
-        );
-        process.StandardInput.Write(string.Join('\n', commands) + "\n");
-        process.StandardInput.Close();
-        var error = process.StandardError.ReadToEnd();
-        process.WaitForExit();
-        if (process.ExitCode != 0)
+        if (
+            new ProgramCall("ip", "-batch", "-") { Input = string.Join('\n', commands) + "\n", Start = _space.Start }
+                .Run()
+                .Failure is
+            { } error
+        )
         {
-            throw new IOException($"ip cannot change the container's network: {error.Trim().ReplaceLineEndings(" ")}");
+            throw new IOException($"ip cannot change the container's network: {error}");
         }
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Swarm.Linux;
@@ -15,17 +14,13 @@ internal sealed partial class RuleListing(string text)
     /// <exception cref="IOException">The table does not exist.</exception>
     public static RuleListing Of(NetworkNamespace space, string table)
     {
-        using var nft = space.Start(
-            new ProcessStartInfo("nft", ["list table " + table]) { RedirectStandardOutput = true, RedirectStandardError = true }
-        );
-        var (rules, error) = (nft.StandardOutput.ReadToEnd(), nft.StandardError.ReadToEnd());
-        nft.WaitForExit();
-        if (nft.ExitCode != 0)
+        var result = new ProgramCall("nft", "list table " + table) { Start = space.Start }.Run();
+        if (result.Failure is { } error)
         {
-            throw new IOException($"nft cannot read the container's rules: {error.Trim().ReplaceLineEndings(" ")}");
+            throw new IOException($"nft cannot read the container's rules: {error}");
         }
 
-        return new RuleListing(rules);
+        return new RuleListing(result.Output);
     }
 
     public IEnumerable<string> Elements(string set) =>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Swarm.Linux;
 
@@ -51,15 +50,11 @@ internal static partial class Ext4
             "lazy_itable_init=1,lazy_journal_init=1,nodiscard",
             image,
         ];
-        var start = new ProcessStartInfo("mkfs.ext4", arguments) { RedirectStandardError = true };
         try
         {
-            using var mkfs = Process.Start(start) ?? throw new LabException("mkfs.ext4 did not start");
-            var error = mkfs.StandardError.ReadToEnd();
-            mkfs.WaitForExit();
-            if (mkfs.ExitCode != 0)
+            if (new ProgramCall("mkfs.ext4", arguments).Run().Failure is { } error)
             {
-                throw new LabException($"mkfs.ext4 failed for {image}: {error.Trim().ReplaceLineEndings(" ")}");
+                throw new LabException($"mkfs.ext4 failed for {image}: {error}");
             }
         }
         catch (System.ComponentModel.Win32Exception missing)

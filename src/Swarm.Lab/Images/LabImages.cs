@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Swarm.Api.Client;
 using Swarm.Images.Images;
+using Swarm.Linux;
 
 namespace Swarm.Lab.Images;
 
@@ -67,46 +68,21 @@ public sealed class LabImages(Lab lab, LabProgress say)
         var nodes = Nodes();
         say($"building {image}");
         string[] command = ["--host", lab.Paths(nodes[0]).DockerHost, "build", "--progress=plain", $"--tag={image}", .. arguments];
-        var start = new ProcessStartInfo(lab.Record.Binary, command)
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
+        var start = new ProcessStartInfo(lab.Record.Binary, command);
         foreach (var (name, value) in variables)
         {
             start.Environment[name] = value;
         }
 
-        if (await RunAsync(start, input, cancellation) is { } output)
+        if (await new ProgramCall(start) { Input = input }.RunAsync(cancellation) is { ExitCode: not 0 } result)
         {
+            var lines = result.Error.ReplaceLineEndings("\n").TrimEnd('\n').Split('\n').TakeLast(ShownLines);
+            var output = string.Join('\n', lines.Select(line => "  " + line));
             throw new LabException($"cannot build {image}{DiskAdvice(output)}{OfflineAdvice}:\n{output}");
         }
 
         using var builder = lab.Connect(nodes[0]);
         await CopyAsync(builder, image, [.. nodes.Skip(1)], cancellation);
-    }
-
-    /// <summary>Returns the end of a program's error output, or null if it succeeds.</summary>
-    private static async Task<string?> RunAsync(ProcessStartInfo start, string input, CancellationToken cancellation)
-    {
-        using var process = Process.Start(start) ?? throw new LabException($"{start.FileName} was not started");
-        await using var ending = cancellation.Register(() => process.Kill(entireProcessTree: true));
-        process.BeginOutputReadLine(); // discards it, because a shell evaluates the output of `lab up`
-        await process.StandardInput.WriteAsync(input);
-        process.StandardInput.Close();
-        var lines = new Queue<string>();
-        while (await process.StandardError.ReadLineAsync(cancellation) is { } line)
-        {
-            lines.Enqueue("  " + line);
-            if (lines.Count > ShownLines)
-            {
-                lines.Dequeue();
-            }
-        }
-
-        await process.WaitForExitAsync(cancellation);
-        return process.ExitCode == 0 ? null : string.Join('\n', lines);
     }
 
     private async Task CopyAsync(EngineClient engine, string image, IReadOnlyList<string> nodes, CancellationToken cancellation)

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Swarm.Linux;
 
@@ -17,7 +16,7 @@ internal static class Delay
 
     /// <summary>Tries it in a network namespace that ends with the command.</summary>
     private static readonly Lazy<bool> Supported = new(() =>
-        NetworkTool.Run(Process.Start, "unshare", "--net", "tc", "qdisc", "add", "dev", "lo", "root", "netem", "delay", "1ms") is null
+        new ProgramCall("unshare", "--net", "tc", "qdisc", "add", "dev", "lo", "root", "netem", "delay", "1ms").Run().Failure is null
     );
 
     /// <param name="delay">Delay of each packet that the node sends. Zero removes the delay.</param>
@@ -35,7 +34,12 @@ internal static class Delay
                     Limit.ToString(CultureInfo.InvariantCulture),
                 ]
                 : ["noqueue"];
-        if (NetworkTool.Run(node.Start, "tc", ["qdisc", "replace", "dev", Fabric.NodeLink, "root", .. queue]) is { } error)
+        if (
+            new ProgramCall("tc", ["qdisc", "replace", "dev", Fabric.NodeLink, "root", .. queue]) { Start = node.Start }
+                .Run()
+                .Failure is
+            { } error
+        )
         {
             throw new LabException($"tc cannot delay packets: {error}");
         }

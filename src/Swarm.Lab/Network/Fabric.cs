@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net.NetworkInformation;
 using Swarm.Lab.Processes;
 using Swarm.Lab.State;
@@ -171,16 +170,14 @@ internal sealed class Fabric(LabHost host, string lab)
     {
         var rules = Partition.Rules(record, node);
         using var netns = NetworkNamespace.Open(NamespaceFile(host.Paths(lab, node).Namespace));
-        using var nft = netns.Start(
-            new ProcessStartInfo("nft", ["-f", "-"]) { RedirectStandardInput = true, RedirectStandardError = true }
-        );
-        nft.StandardInput.Write(rules);
-        nft.StandardInput.Close();
-        var error = nft.StandardError.ReadToEnd();
-        nft.WaitForExit();
-        if (nft.ExitCode != 0)
+        if (
+            new ProgramCall("nft", "-f", "-") { Input = rules, Start = netns.Start }
+                .Run()
+                .Failure is
+            { } error
+        )
         {
-            throw new LabException($"cannot apply the network rules of {node}: {error.Trim().ReplaceLineEndings(" ")}");
+            throw new LabException($"cannot apply the network rules of {node}: {error}");
         }
     }
 }

@@ -55,7 +55,12 @@ internal sealed class RelayProcess(LabHost host, string lab)
         using var route = RouteSocket.In(space);
         route.TryDeleteLink(LinkName); // ends a relay that a crashed command did not record
         using var device = space.Run(() => TunDevice.Open(LinkName, isEthernet: true));
-        if (NetworkTool.Run(space.Start, "ip", "link", "set", "dev", LinkName, "txqueuelen", QueueLength) is { } error)
+        if (
+            new ProgramCall("ip", "link", "set", "dev", LinkName, "txqueuelen", QueueLength) { Start = space.Start }
+                .Run()
+                .Failure is
+            { } error
+        )
         {
             throw new LabException($"ip cannot set the queue length of the relay's interface: {error}");
         }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Swarm.Linux;
 
 namespace Swarm.Lab.Processes;
@@ -43,14 +42,7 @@ internal static class OverlaySupport
     /// <summary>Returns the version of fuse-overlayfs, or `null` if it is not installed.</summary>
     private static Version? FuseOverlay()
     {
-        var start = new ProcessStartInfo("/usr/bin/env", ["fuse-overlayfs", "--version"])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        using var process = Process.Start(start) ?? throw new LabException("env did not start");
-        var lines = process.StandardOutput.ReadToEnd().Split('\n');
-        process.WaitForExit();
+        var lines = new ProgramCall("/usr/bin/env", "fuse-overlayfs", "--version").Run().Output.Split('\n');
         return VersionText.Find(Array.Find(lines, line => line.StartsWith(VersionLine, StringComparison.Ordinal)) ?? "");
     }
 }

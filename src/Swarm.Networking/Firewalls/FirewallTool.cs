@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using Swarm.Linux;
 
 namespace Swarm.Networking.Firewalls;
@@ -15,39 +14,14 @@ internal sealed class FirewallTool(NetworkNamespace host, TimeProvider time)
     public async Task<string> RunAsync(string program, IEnumerable<string> arguments, string input = "")
     {
         using var timeout = new CancellationTokenSource(Limit, time);
-        using var process = Start(program, arguments);
         try
         {
-            var output = process.StandardOutput.ReadToEndAsync(timeout.Token);
-            var errors = process.StandardError.ReadToEndAsync(timeout.Token);
-            await process.StandardInput.WriteAsync(input.AsMemory(), timeout.Token);
-            process.StandardInput.Close();
-            await process.WaitForExitAsync(timeout.Token);
-            if (process.ExitCode != 0)
-            {
-                throw new IOException($"{program} failed: {(await errors).Trim()}");
-            }
-
-            return await output;
+            var result = await new ProgramCall(program, arguments) { Input = input, Start = host.Start }.RunAsync(timeout.Token);
+            return result.ExitCode == 0 ? result.Output : throw new IOException($"{program} failed: {result.Error.Trim()}");
         }
         catch (OperationCanceledException)
         {
-            process.Kill();
             throw new IOException($"{program} did not end within {Limit.TotalSeconds} seconds");
-        }
-    }
-
-    private Process Start(string program, IEnumerable<string> arguments)
-    {
-        var command = new ProcessStartInfo(program, arguments)
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        try
-        {
-            return host.Start(command);
         }
         catch (Win32Exception error)
         {

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using Swarm.Linux;
 
 namespace Swarm.Networking.Nftables;
@@ -11,31 +10,13 @@ public static class NftOneShot
     /// <exception cref="NftException">nft refused the transaction. Nothing was applied.</exception>
     public static async Task ApplyAsync(NetworkNamespace ns, string transaction, CancellationToken cancellation)
     {
-        using var process = Start(ns);
-        var errors = process.StandardError.ReadToEndAsync(cancellation);
         try
         {
-            await process.StandardInput.WriteAsync(transaction.AsMemory(), cancellation);
-            process.StandardInput.Close();
-        }
-        catch (IOException)
-        {
-            // nft ended before it read everything. Its exit code and output tell why.
-        }
-
-        var text = await errors;
-        await process.WaitForExitAsync(cancellation);
-        if (process.ExitCode != 0)
-        {
-            throw NftRefusal.Of(text);
-        }
-    }
-
-    private static Process Start(NetworkNamespace ns)
-    {
-        try
-        {
-            return ns.Start(new ProcessStartInfo("nft", ["-f", "-"]) { RedirectStandardInput = true, RedirectStandardError = true });
+            var call = new ProgramCall("nft", "-f", "-") { Input = transaction, Start = ns.Start };
+            if (await call.RunAsync(cancellation) is { ExitCode: not 0 } result)
+            {
+                throw NftRefusal.Of(result.Error);
+            }
         }
         catch (Win32Exception error)
         {
