@@ -305,22 +305,18 @@ internal sealed partial class TaskWorker
     /// </summary>
     private async Task RetryAsync(string what, Func<Task> act, CancellationToken daemonStopping)
     {
-        for (var wait = TaskWorkerContext.FirstRetry; ; wait = Backoff.Next(wait, TaskWorkerContext.MaxRetry))
+        var retry = new Retry(_context.Time, TaskWorkerContext.FirstRetry, _ => !daemonStopping.IsCancellationRequested)
         {
-            try
-            {
-                await act();
-                _context.Conditions.Clear("task", _task.Id);
-                return;
-            }
-            catch (Exception error) when (!daemonStopping.IsCancellationRequested)
+            MaxPause = TaskWorkerContext.MaxRetry,
+            Report = error =>
             {
                 LogRetrying(what, _task.Id, error);
                 var message = $"cannot {what} task {_task.Name}: {error.Message}";
                 _context.Conditions.Raise(Condition.Failure("task", _task.Id, message, "remove the cause; the node keeps trying"));
-                await System.Threading.Tasks.Task.Delay(wait, _context.Time, daemonStopping);
-            }
-        }
+            },
+        };
+        await retry.RunAsync(act, daemonStopping);
+        _context.Conditions.Clear("task", _task.Id);
     }
 
     /// <summary>Is not cancelled, because an order to stop must not turn a failure into a shutdown.</summary>

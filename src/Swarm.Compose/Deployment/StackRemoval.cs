@@ -1,5 +1,6 @@
 using System.Net;
 using Swarm.Api.Client;
+using Swarm.Model;
 
 namespace Swarm.Compose.Deployment;
 
@@ -65,22 +66,17 @@ public sealed class StackRemoval(EngineClient client, TimeProvider time, Action<
     /// <summary>Removes a network, which remains in use until its last task has stopped.</summary>
     private async Task RemoveNetworkAsync(string id, CancellationToken cancellation)
     {
-        var started = time.GetTimestamp();
-        while (true)
+        var retry = new Retry(time, RetryDelay, e => e is EngineClientException { Status: not HttpStatusCode.NotFound })
         {
-            try
-            {
-                await client.RemoveNetworkAsync(id, cancellation);
-                return;
-            }
-            catch (EngineClientException e) when (e.Status == HttpStatusCode.NotFound)
-            {
-                return;
-            }
-            catch (EngineClientException) when (time.GetElapsedTime(started) < MaxWait)
-            {
-                await Task.Delay(RetryDelay, time, cancellation);
-            }
+            Limit = MaxWait,
+        };
+        try
+        {
+            await retry.RunAsync(() => client.RemoveNetworkAsync(id, cancellation), cancellation);
+        }
+        catch (EngineClientException e) when (e.Status == HttpStatusCode.NotFound)
+        {
+            // It is already gone.
         }
     }
 }

@@ -217,22 +217,8 @@ internal sealed partial class ClusterMember : IAsyncDisposable
     {
         foreach (var address in addresses)
         {
-            _loops.Run("look for " + address, async cancellation =>
-            {
-                while (true)
-                {
-                    try
-                    {
-                        await ConnectManagerAsync(address, cancellation);
-                        return;
-                    }
-                    catch (RpcFault fault)
-                    {
-                        LogManagerNotFound(address, fault.Message);
-                        await Task.Delay(SearchInterval, _parts.Time, cancellation);
-                    }
-                }
-            });
+            var retry = new Retry(_parts.Time, SearchInterval, e => e is RpcFault) { Report = e => LogManagerNotFound(address, e.Message) };
+            _loops.Run("look for " + address, stop => retry.RunAsync(() => ConnectManagerAsync(address, stop), stop));
         }
     }
 

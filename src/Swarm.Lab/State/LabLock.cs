@@ -1,3 +1,5 @@
+using Swarm.Model;
+
 namespace Swarm.Lab.State;
 
 /// <summary>
@@ -21,24 +23,20 @@ public sealed class LabLock : IDisposable
         var folder = Path.Combine(host.RunRoot, ".locks");
         Directory.CreateDirectory(folder);
         var path = Path.Combine(folder, name.Length == 0 ? ".all" : name);
-        var start = host.Time.GetTimestamp();
-        while (true)
+        var retry = new Retry(host.Time, RetryInterval, e => e is IOException) { Limit = MaxWait };
+        try
         {
-            try
-            {
-                return new LabLock(new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
-            }
-            catch (IOException e) when (host.Time.GetElapsedTime(start) > MaxWait)
-            {
-                throw new LabException(
-                    $"another command has been changing lab {name} for {MaxWait.TotalMinutes:0} minutes: end it and try again",
-                    e
-                );
-            }
-            catch (IOException)
-            {
-                await Task.Delay(RetryInterval, host.Time, cancellation);
-            }
+            return await retry.RunAsync(
+                () => Task.FromResult(new LabLock(new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None))),
+                cancellation
+            );
+        }
+        catch (IOException e)
+        {
+            throw new LabException(
+                $"another command has been changing lab {name} for {MaxWait.TotalMinutes:0} minutes: end it and try again",
+                e
+            );
         }
     }
 

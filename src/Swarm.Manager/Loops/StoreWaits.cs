@@ -77,20 +77,8 @@ internal static class StoreWaits
     }
 
     /// <summary>Returns a view that has everything committed so far, and waits for a leader if there is none.</summary>
-    internal static async Task<StoreView> ReadWhenLedAsync(this IObjectStore store, TimeProvider time, CancellationToken cancellation)
-    {
-        while (true)
-        {
-            try
-            {
-                return await store.ReadAsync(cancellation);
-            }
-            catch (NoLeaderException)
-            {
-                await Task.Delay(Pause, time, cancellation);
-            }
-        }
-    }
+    internal static Task<StoreView> ReadWhenLedAsync(this IObjectStore store, TimeProvider time, CancellationToken cancellation) =>
+        new Retry(time, Pause, e => e is NoLeaderException).RunAsync(async () => await store.ReadAsync(cancellation), cancellation);
 
     /// <summary>Writes records in one commit, and asks for them again after each conflict.</summary>
     internal static async Task UpdateAllAsync(

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Swarm.Linux;
+using Swarm.Model;
 
 namespace Swarm.Networking.Ports;
 
@@ -48,18 +49,12 @@ internal sealed class StreamProxy(Socket listener, NetworkNamespace host, TimePr
         }
     }
 
-    private async Task<Socket> ConnectAsync(CancellationToken cancellation)
+    private Task<Socket> ConnectAsync(CancellationToken cancellation)
     {
-        for (var left = ConnectTimeout; ; left -= RetryDelay)
+        var retry = new Retry(Time, RetryDelay, e => e is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
         {
-            try
-            {
-                return await ConnectAsync(SocketType.Stream, ProtocolType.Tcp, cancellation);
-            }
-            catch (SocketException error) when (error.SocketErrorCode == SocketError.ConnectionRefused && left > TimeSpan.Zero)
-            {
-                await Task.Delay(RetryDelay, Time, cancellation);
-            }
-        }
+            Limit = ConnectTimeout,
+        };
+        return retry.RunAsync(() => ConnectAsync(SocketType.Stream, ProtocolType.Tcp, cancellation), cancellation);
     }
 }

@@ -245,22 +245,11 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
     }
 
     /// <summary>Repeats a step if a node is silent, or if a late request for the standby's previous pass has interrupted it.</summary>
-    private async Task<PassProgress> RetryAsync(Func<Task<PassProgress>> step, bool isFinal, CancellationToken cancellation)
+    private Task<PassProgress> RetryAsync(Func<Task<PassProgress>> step, bool isFinal, CancellationToken cancellation)
     {
         var patience = isFinal ? StoppedPatience : CopyingPatience;
-        long? failingSince = null;
-        while (true)
-        {
-            try
-            {
-                return await step();
-            }
-            catch (RpcFault fault)
-                when (fault.Status == RpcStatus.Unavailable && time.GetElapsedTime(failingSince ??= time.GetTimestamp()) < patience)
-            {
-                await Task.Delay(RetryDelay, time, cancellation);
-            }
-        }
+        var retry = new Retry(time, RetryDelay, e => e is RpcFault { Status: RpcStatus.Unavailable }) { Limit = patience };
+        return retry.RunAsync(step, cancellation);
     }
 
     private static ServiceVolume WithProgress(ServiceVolume volume, long size, PassProgress progress) =>
