@@ -32,7 +32,7 @@ public interface ITaskExecutor
     Task PrepareAsync(SwarmTask task, TaskSecrets secrets, Action<string> progress, CancellationToken cancellation);
 
     /// <summary>Waits while a fault of a lab keeps the task from starting.</summary>
-    internal Task WaitForReleaseAsync(SwarmTask task, CancellationToken cancellation) => Task.CompletedTask;
+    Task WaitForReleaseAsync(SwarmTask task, CancellationToken cancellation) => Task.CompletedTask;
 
     /// <summary>Starts the prepared container. Does nothing if it is already running.</summary>
     /// <exception cref="TaskFailedException">The container could not be started.</exception>
@@ -93,7 +93,7 @@ public sealed record RecoveredTask(string TaskId, bool Running, ContainerStatus?
 /// <param name="IsExitUnknown">Whether the exit was not observed because the node restarted.</param>
 public sealed record TaskExit(ContainerStatus Container, string Error, bool IsExitUnknown = false)
 {
-    internal TaskObstacle Obstacle { get; init; }
+    public TaskObstacle Obstacle { get; init; }
 
     public bool Succeeded => Container.ExitCode == 0 && Error.Length == 0;
 }
@@ -106,14 +106,14 @@ public sealed record TaskSecrets(IReadOnlyDictionary<string, Secret> Secrets, IR
 
 public sealed class TaskRejectedException(string message) : Exception(message)
 {
-    internal TaskObstacle Obstacle { get; init; }
+    public TaskObstacle Obstacle { get; init; }
 }
 
 public sealed class TaskFailedException(string message, ContainerStatus? container = null) : Exception(message)
 {
     public ContainerStatus? Container { get; } = container;
 
-    internal TaskObstacle Obstacle { get; init; }
+    public TaskObstacle Obstacle { get; init; }
 
     /// <inheritdoc cref="TaskExit(ContainerStatus, string, bool)" path="/param[@name='IsExitUnknown']"/>
     public bool IsExitUnknown { get; init; }

@@ -71,31 +71,31 @@ public sealed partial class NodeAgent(
     public ConditionBoard Conditions { get; init; } = new(time);
 
     /// <inheritdoc cref="SessionRequest.Instance"/>
-    internal string Instance { get; init; } = "";
+    public string Instance { get; init; } = "";
 
     /// <summary>Whether the node restarts and avoids its own dead containers. The executor must be able to start one again.</summary>
-    internal bool WorksAlone { get; init; }
+    public bool WorksAlone { get; init; }
 
     /// <summary>Lists the node's volumes for a leader that cannot dial it.</summary>
-    internal Func<CancellationToken, Task<CopyList>>? ListVolumes { get; init; }
+    public Func<CancellationToken, Task<CopyList>>? ListVolumes { get; init; }
 
     /// <summary>Returns the names for <see cref="Node.LocalVolumes"/>, as the same instance while they stay the same.</summary>
-    internal Func<ImmutableArray<string>?> LocalVolumes { get; init; } = () => null;
+    public Func<ImmutableArray<string>?> LocalVolumes { get; init; } = () => null;
 
     /// <summary>Returns <see cref="HeartbeatRequest.Writes"/>, as the same instance while they stay the same.</summary>
-    internal Func<ImmutableArray<VolumeWrite>> VolumeWrites { get; init; } = () => [];
+    public Func<ImmutableArray<VolumeWrite>> VolumeWrites { get; init; } = () => [];
 
-    internal bool HasSession => _contact.AloneFor is null;
+    public bool HasSession => _contact.AloneFor is null;
 
     /// <summary>Why the node has no session, or empty if it has one or has only just lost it.</summary>
-    internal string Disconnection =>
+    public string Disconnection =>
         _isClone || _contact.AloneFor > NoticeableAbsence ? $"this node is not connected to a leader: {_lastError}" : "";
 
     /// <summary>Raised for each message of a session, before its tasks start.</summary>
-    internal event Action<SessionMessage>? Received;
+    public event Action<SessionMessage>? Received;
 
     /// <summary>Raised with the reason when the leader refuses this daemon, because another has its identity.</summary>
-    internal event Action<string>? RefusedAsClone;
+    public event Action<string>? RefusedAsClone;
 
     /// <summary>Completes when the managers have registered this node as ready for the first time.</summary>
     public Task Registered => _registered.Task;
@@ -156,7 +156,7 @@ public sealed partial class NodeAgent(
         _networks.WaitForNetworkAsync(networkId, isReady, (_, _) => { }, cancellation);
 
     /// <inheritdoc cref="PeerWatch"/>
-    internal Task WatchPeersAsync(Func<CancellationToken, Task<ImmutableHashSet<string>>> findSilent, CancellationToken cancellation) =>
+    public Task WatchPeersAsync(Func<CancellationToken, Task<ImmutableHashSet<string>>> findSilent, CancellationToken cancellation) =>
         new PeerWatch(_contact, _networks, findSilent, time).RunAsync(cancellation);
 
     /// <summary>Ends the current session, so that the next one reports the complete state of this node.</summary>

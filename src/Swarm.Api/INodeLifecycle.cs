@@ -33,7 +33,7 @@ public interface INodeLifecycle
 
     /// <summary>Asks the other nodes what speaks against a recovery from this one. Changes nothing.</summary>
     /// <exception cref="Swarm.Images.EngineException">503: this node is locked, or was no manager.</exception>
-    internal Task<Wire.RecoveryReport> InquireAsync(CancellationToken cancellation);
+    Task<Wire.RecoveryReport> InquireAsync(CancellationToken cancellation);
 
     Task JoinAsync(SwarmJoin request, CancellationToken cancellation);
 
@@ -105,13 +105,13 @@ public sealed record SwarmInit(
     ClusterSpec Spec
 )
 {
-    internal ProvidedRoot Root { get; init; } = ProvidedRoot.None;
+    public ProvidedRoot Root { get; init; } = ProvidedRoot.None;
 
     /// <summary>Whether a recovery on a removed node may make a separate cluster.</summary>
-    internal bool MaySeparate { get; init; } = true;
+    public bool MaySeparate { get; init; } = true;
 
     /// <summary>Applies the request's settings to a cluster that has just been recovered.</summary>
-    internal Func<CancellationToken, Task> Amend { get; init; } = static _ => Task.CompletedTask;
+    public Func<CancellationToken, Task> Amend { get; init; } = static _ => Task.CompletedTask;
 }
 
 public sealed record SwarmJoin(

@@ -15,33 +15,33 @@ namespace Swarm.BuildKit;
 [JsonSerializable(typeof(PostedLine))]
 [JsonSerializable(typeof(TraceLine))]
 [JsonSerializable(typeof(List<PostedOutput>))]
-internal sealed partial class BuildKitJson : JsonSerializerContext;
+public sealed partial class BuildKitJson : JsonSerializerContext;
 
 /// <summary>Credentials in the format of X-Registry-Auth.</summary>
-internal sealed record RegistryLogin(string? Username, string? Password, string? IdentityToken);
+public sealed record RegistryLogin(string? Username, string? Password, string? IdentityToken);
 
 /// <summary>The location of a failure in a Dockerfile, in the format of BuildKit's clients.</summary>
-internal sealed record SourceDetail(SourceFile Info, IReadOnlyList<SourceRange> Ranges);
+public sealed record SourceDetail(SourceFile Info, IReadOnlyList<SourceRange> Ranges);
 
 /// <param name="Data">The complete text of the file.</param>
 /// <param name="Definition">The origin of the file. It is always empty, but clients require the field.</param>
-internal sealed record SourceFile(string Filename, byte[] Data, string Language, SourceGraph Definition);
+public sealed record SourceFile(string Filename, byte[] Data, string Language, SourceGraph Definition);
 
-internal sealed record SourceGraph;
+public sealed record SourceGraph;
 
-internal sealed record SourceRange(SourcePosition Start, SourcePosition End);
+public sealed record SourceRange(SourcePosition Start, SourcePosition End);
 
 /// <param name="Line">Line number, starting at 1.</param>
-internal sealed record SourcePosition(int Line);
+public sealed record SourcePosition(int Line);
 
 /// <param name="Type">"image", "local" or "tar".</param>
-internal sealed record PostedOutput(
+public sealed record PostedOutput(
     [property: JsonPropertyName("Type")] string Type,
     [property: JsonPropertyName("Attrs")] Dictionary<string, string>? Attrs
 );
 
 /// <summary>One line of the response to POST /build.</summary>
-internal sealed record PostedLine
+public sealed record PostedLine
 {
     public string? Stream { get; init; }
 
@@ -54,26 +54,26 @@ internal sealed record PostedLine
     public PostedError? ErrorDetail { get; init; }
 }
 
-internal sealed record PostedImage([property: JsonPropertyName("ID")] string Id);
+public sealed record PostedImage([property: JsonPropertyName("ID")] string Id);
 
-internal sealed record PostedError(string Message);
+public sealed record PostedError(string Message);
 
 /// <param name="Aux">A serialized StatusResponse.</param>
-internal sealed record TraceLine(string Id, byte[] Aux);
+public sealed record TraceLine(string Id, byte[] Aux);
 
-internal sealed record SubrequestInfo(string Name, string Version, string Description, string Type = "rpc");
+public sealed record SubrequestInfo(string Name, string Version, string Description, string Type = "rpc");
 
 /// <param name="BuildError">The error that prevents a build of the Dockerfile.</param>
-internal sealed record LintResult(IReadOnlyList<LintWarning> Warnings, IReadOnlyList<SourceFile> Sources, LintError? BuildError);
+public sealed record LintResult(IReadOnlyList<LintWarning> Warnings, IReadOnlyList<SourceFile> Sources, LintError? BuildError);
 
-internal sealed record LintWarning(string RuleName, string Description, string Url, string Detail, SourceLocation Location);
+public sealed record LintWarning(string RuleName, string Description, string Url, string Detail, SourceLocation Location);
 
-internal sealed record LintError(string Message, SourceLocation Location);
+public sealed record LintError(string Message, SourceLocation Location);
 
-internal sealed record TargetList(IReadOnlyList<TargetInfo> Targets, IReadOnlyList<byte[]> Sources);
+public sealed record TargetList(IReadOnlyList<TargetInfo> Targets, IReadOnlyList<byte[]> Sources);
 
 /// <param name="Default"><c>true</c> for the last target, otherwise <c>null</c>.</param>
-internal sealed record TargetInfo(string Name, bool? Default, string Description, string Base, string Platform, SourceLocation Location);
+public sealed record TargetInfo(string Name, bool? Default, string Description, string Base, string Platform, SourceLocation Location);
 
 /// <summary>A location in the first source.</summary>
-internal sealed record SourceLocation(IReadOnlyList<SourceRange> Ranges);
+public sealed record SourceLocation(IReadOnlyList<SourceRange> Ranges);

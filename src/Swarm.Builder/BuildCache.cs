@@ -11,7 +11,7 @@ namespace Swarm.Builder;
 public sealed class BuildCache(ImageStore images, ImageBuilder builder, IImageUse use)
 {
     /// <summary>Leaves out the images that may be a user's commit: all that no build of this version has made or used.</summary>
-    internal bool HasOnlyKnownSteps { get; init; }
+    public bool HasOnlyKnownSteps { get; init; }
 
     internal long FreeSpace => images.Layers.DiskSpace.Free;
 
@@ -28,7 +28,7 @@ public sealed class BuildCache(ImageStore images, ImageBuilder builder, IImageUs
     }
 
     /// <summary>Deletes just these records, unless they have come into use.</summary>
-    internal (IReadOnlyList<string> Gone, long Bytes) Remove(IReadOnlyList<BuildCacheRecord> records)
+    public (IReadOnlyList<string> Gone, long Bytes) Remove(IReadOnlyList<BuildCacheRecord> records)
     {
         var steps = records.Where(record => record.Kind == BuildCacheKind.Step).Select(record => record.Id).ToHashSet();
         var deleted = images.DeleteSteps(steps, use).ToHashSet();
@@ -47,7 +47,7 @@ public sealed class BuildCache(ImageStore images, ImageBuilder builder, IImageUs
 
     /// <summary>Returns the bytes of the images that are not part of the cache, and of the leftovers of pulls.</summary>
     /// <param name="records">The result of <see cref="List"/>.</param>
-    internal long SizeOfImagesBeside(IEnumerable<BuildCacheRecord> records)
+    public long SizeOfImagesBeside(IEnumerable<BuildCacheRecord> records)
     {
         var (space, cached) = (images.Space, records.Where(record => !record.InUse).Select(record => record.Id).ToHashSet());
         return space.SizeOf(space.State.Images.Values.Where(image => !cached.Contains($"{image.Id}"))) + images.LeftoversSize;
@@ -88,10 +88,10 @@ public sealed record BuildCacheRecord(
 )
 {
     /// <summary>Whether its bytes belong to an image that stays, and so do not count for the cache.</summary>
-    internal bool IsShared => InUse && Kind == BuildCacheKind.Step;
+    public bool IsShared => InUse && Kind == BuildCacheKind.Step;
 
     /// <summary>BuildKit's name for its kind.</summary>
-    internal string Type =>
+    public string Type =>
         Kind switch
         {
             BuildCacheKind.CacheFolder => "exec.cachemount",

@@ -76,7 +76,7 @@ public sealed class BuildFiles : IDisposable
     }
 
     /// <exception cref="EngineException">400: the file is too large.</exception>
-    internal async Task<string> ReadDockerfileAsync(string path, CancellationToken cancellation)
+    public async Task<string> ReadDockerfileAsync(string path, CancellationToken cancellation)
     {
         using var reader = new StreamReader(Open(path));
         if (reader.BaseStream.Length is > DockerfileReader.MaxSize and var size)
@@ -146,5 +146,5 @@ public sealed record BuildFile(string Path, UnixFileMode Mode, long Size, DateTi
     /// Changes with the content of a file whose time is in whole seconds, as after unpacking an archive. It has the inode and the time of
     /// its last change, which no tool can set. Empty for other files, and where the file system has no finer times.
     /// </summary>
-    internal string Version { get; init; } = "";
+    public string Version { get; init; } = "";
 }

@@ -6,13 +6,13 @@ namespace Swarm.Builder;
 /// <param name="Reserved">A cache of this size stays whole.</param>
 /// <param name="MaxUsed">The size down to which the cache shrinks.</param>
 /// <param name="MinFree">The free space of the disk up to which it shrinks.</param>
-internal sealed record CachePrune(long Reserved, long MaxUsed, long MinFree)
+public sealed record CachePrune(long Reserved, long MaxUsed, long MinFree)
 {
-    internal static readonly CachePrune Everything = new(0, 0, 0);
+    public static readonly CachePrune Everything = new(0, 0, 0);
 
     /// <summary>Returns whether a record matches a filter of BuildKit. Records have no labels, and none that can go is shared.</summary>
     /// <exception cref="EngineException">400: the field is unknown.</exception>
-    internal static bool Matches(BuildCacheRecord record, string field, string value) =>
+    public static bool Matches(BuildCacheRecord record, string field, string value) =>
         field switch
         {
             "id" => record.Id.Contains(value, StringComparison.Ordinal),
@@ -25,7 +25,7 @@ internal sealed record CachePrune(long Reserved, long MaxUsed, long MinFree)
         };
 
     /// <summary>Deletes the least recently used records first. Returns their ids and the number of bytes freed.</summary>
-    internal (IReadOnlyList<string> Gone, long Bytes) Run(BuildCache cache, Func<BuildCacheRecord, bool> matches)
+    public (IReadOnlyList<string> Gone, long Bytes) Run(BuildCache cache, Func<BuildCacheRecord, bool> matches)
     {
         if (this == Everything)
         {
@@ -39,7 +39,7 @@ internal sealed record CachePrune(long Reserved, long MaxUsed, long MinFree)
     /// <summary>Returns as many of the candidates as must go to meet the limits.</summary>
     /// <param name="all">The result of <see cref="BuildCache.List"/>, whose order the candidates keep.</param>
     /// <param name="free">The free bytes of the disk.</param>
-    internal List<BuildCacheRecord> Choose(IEnumerable<BuildCacheRecord> all, IEnumerable<BuildCacheRecord> candidates, long free)
+    public List<BuildCacheRecord> Choose(IEnumerable<BuildCacheRecord> all, IEnumerable<BuildCacheRecord> candidates, long free)
     {
         var size = all.Where(record => !record.IsShared).Sum(record => record.Size);
         var wanted = Math.Max(MaxUsed > 0 ? size - MaxUsed : 0, MinFree - free);

@@ -50,7 +50,7 @@ public sealed partial class ImageBuilder
         }
     }
 
-    internal LocalImages Local { get; }
+    public LocalImages Local { get; }
 
     internal IBuildContainers Containers { get; }
 

@@ -27,7 +27,7 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
     public Func<EngineEndpoint, string?> RefuseEndpoint { get; init; } = static _ => null;
 
     /// <summary>Returns a sentence of advice for an address at which no daemon answers, or <c>null</c>.</summary>
-    internal Func<string, string?> AdviseUnreachable { get; init; } = static _ => null;
+    public Func<string, string?> AdviseUnreachable { get; init; } = static _ => null;
 
     /// <summary>Runs the command of a process, with its standard streams.</summary>
     /// <returns>The exit status.</returns>

@@ -1,7 +1,7 @@
 namespace Swarm.Cli;
 
 /// <summary>The layout of docker's help, which all commands and the daemon share.</summary>
-internal sealed class HelpLayout(TextWriter output, int columns)
+public sealed class HelpLayout(TextWriter output, int columns)
 {
     /// <summary>The narrowest column for descriptions; on a smaller terminal they overflow.</summary>
     private const int LeastWidth = 24;

@@ -9,7 +9,7 @@ using Swarm.Engine.Containers;
 namespace Swarm.Api.Client;
 
 /// <summary>The JSON types of the API as a client needs them: other engines leave out fields that ours always writes.</summary>
-internal static class ClientJson
+public static class ClientJson
 {
     private static readonly JsonSerializerOptions Options = new()
     {

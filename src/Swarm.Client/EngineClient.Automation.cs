@@ -48,7 +48,7 @@ public sealed partial class EngineClient
     public Task<RestoreResult> RestoreStateAsync(byte[] state, bool dryRun, CancellationToken cancellation) =>
         RestoreStateAsync(state, dryRun, withContent: false, cancellation);
 
-    internal Task<RestoreResult> RestoreStateAsync(byte[] state, bool dryRun, bool withContent, CancellationToken cancellation) =>
+    public Task<RestoreResult> RestoreStateAsync(byte[] state, bool dryRun, bool withContent, CancellationToken cancellation) =>
         CallAsync(
             HttpMethod.Post,
             "/swarm/restore" + new QueryString().Add("dryRun", dryRun).Add("content", withContent),

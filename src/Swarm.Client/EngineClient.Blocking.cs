@@ -19,7 +19,7 @@ public sealed partial class EngineClient
     private const int MaxPath = 107;
 
     /// <summary>Whether requests that only read and cannot be cancelled work like <see cref="ReadJson"/>.</summary>
-    internal bool PrefersBlocking { get; init; }
+    public bool PrefersBlocking { get; init; }
 
     /// <summary>
     /// Gets a JSON response and blocks until it is complete. For programs that end after one request: starting the

@@ -10,7 +10,7 @@ public sealed partial class EngineClient
 
     /// <summary>Changes a node, and starts over with its current spec if its version has risen meanwhile.</summary>
     /// <returns>Whether the change made a difference.</returns>
-    internal async Task<bool> ChangeNodeAsync(
+    public async Task<bool> ChangeNodeAsync(
         string id,
         Func<Wire.NodeSpec, Wire.NodeSpec> change,
         CancellationToken cancellation,
@@ -39,7 +39,7 @@ public sealed partial class EngineClient
     }
 
     /// <summary>Replaces the spec of a service, unless somebody else has done so since it was read.</summary>
-    internal Task<Wire.ServiceUpdateResponse> UpdateServiceAsync(
+    public Task<Wire.ServiceUpdateResponse> UpdateServiceAsync(
         Wire.Service read,
         Wire.ServiceSpec spec,
         CancellationToken cancellation,

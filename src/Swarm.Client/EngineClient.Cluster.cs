@@ -10,7 +10,7 @@ public sealed partial class EngineClient
         InitSwarmAsync(request, keepsIdentity: false, cancellation);
 
     /// <param name="keepsIdentity">Whether a recovery is refused on a removed node, where it would make a separate cluster.</param>
-    internal Task<string> InitSwarmAsync(Wire.InitRequest request, bool keepsIdentity, CancellationToken cancellation) =>
+    public Task<string> InitSwarmAsync(Wire.InitRequest request, bool keepsIdentity, CancellationToken cancellation) =>
         CallAsync(
             HttpMethod.Post,
             keepsIdentity ? "/swarm/init?keepIdentity=true" : "/swarm/init",
@@ -20,7 +20,7 @@ public sealed partial class EngineClient
         );
 
     /// <summary>Makes the engine ask the other managers whether anything speaks against a recovery.</summary>
-    internal Task<Wire.RecoveryReport> InquireAsync(CancellationToken cancellation) =>
+    public Task<Wire.RecoveryReport> InquireAsync(CancellationToken cancellation) =>
         GetAsync("/swarm/recovery", Wire.RecoveryJson.Default.RecoveryReport, cancellation);
 
     public Task JoinSwarmAsync(Wire.JoinRequest request, CancellationToken cancellation) =>
@@ -28,7 +28,7 @@ public sealed partial class EngineClient
 
     public Task LeaveSwarmAsync(bool force, CancellationToken cancellation) => LeaveSwarmAsync(force, static _ => { }, cancellation);
 
-    internal Task LeaveSwarmAsync(bool force, Action<string> warn, CancellationToken cancellation) =>
+    public Task LeaveSwarmAsync(bool force, Action<string> warn, CancellationToken cancellation) =>
         PerformAndWarnAsync(HttpMethod.Post, "/swarm/leave" + new QueryString().Add("force", force), warn, cancellation);
 
     /// <param name="node">The manager that becomes the leader. If empty, the managers elect one.</param>
@@ -114,7 +114,7 @@ public sealed partial class EngineClient
     public Task<Wire.Node> NodeAsync(string node, CancellationToken cancellation) =>
         GetAsync("/nodes/" + ApiPath.Segment(node), Wire.SwarmJson.Default.Node, cancellation);
 
-    internal Task<Wire.Node> NodeWithReservedAsync(string node, CancellationToken cancellation) =>
+    public Task<Wire.Node> NodeWithReservedAsync(string node, CancellationToken cancellation) =>
         GetAsync($"/nodes/{ApiPath.Segment(node)}?reserved=true", Wire.SwarmJson.Default.Node, cancellation);
 
     public Task UpdateNodeAsync(string id, ulong version, Wire.NodeSpec spec, CancellationToken cancellation) =>
@@ -131,7 +131,7 @@ public sealed partial class EngineClient
     public Task RemoveNodeAsync(string node, bool force, CancellationToken cancellation) =>
         RemoveNodeAsync(node, force, static _ => { }, cancellation);
 
-    internal Task RemoveNodeAsync(string node, bool force, Action<string> warn, CancellationToken cancellation) =>
+    public Task RemoveNodeAsync(string node, bool force, Action<string> warn, CancellationToken cancellation) =>
         PerformAndWarnAsync(
             HttpMethod.Delete,
             $"/nodes/{ApiPath.Segment(node)}{new QueryString().Add("force", force)}",

@@ -43,7 +43,7 @@ public sealed partial class EngineClient
     public Task<ClusterVolumeChange> ReplaceVolumeAsync(string volume, string node, Stream archive, CancellationToken cancellation) =>
         ReplaceVolumeAsync(volume, node, archive, new QueryString(), cancellation);
 
-    internal Task<ClusterVolumeChange> ReplaceVolumeAsync(
+    public Task<ClusterVolumeChange> ReplaceVolumeAsync(
         string volume,
         string node,
         Stream archive,

@@ -7,7 +7,7 @@ namespace Swarm.Api.Client;
 public sealed partial class EngineClient
 {
     /// <summary>Returns <c>null</c> if the engine has no deployments, or if an authorization plugin does not know their routes.</summary>
-    internal async Task<DeploymentHistory?> TryDeploymentsAsync(string stack, CancellationToken cancellation)
+    public async Task<DeploymentHistory?> TryDeploymentsAsync(string stack, CancellationToken cancellation)
     {
         try
         {
@@ -19,18 +19,18 @@ public sealed partial class EngineClient
         }
     }
 
-    internal Task<DeploymentInfo> DeploymentAsync(string stack, int number, CancellationToken cancellation) =>
+    public Task<DeploymentInfo> DeploymentAsync(string stack, int number, CancellationToken cancellation) =>
         GetAsync($"{DeploymentsPath(stack)}/{number}", DeploymentJson.Default.DeploymentInfo, cancellation);
 
     /// <summary>Returns the last lines of a job that has failed, without the values of its secrets.</summary>
-    internal Task<string[]> FailedOutputAsync(string stack, int number, string job, CancellationToken cancellation) =>
+    public Task<string[]> FailedOutputAsync(string stack, int number, string job, CancellationToken cancellation) =>
         GetAsync(
             $"{DeploymentsPath(stack)}/{number}/output{new QueryString().Add("job", job)}",
             DeploymentJson.Default.StringArray,
             cancellation
         );
 
-    internal Task<DeployResponse> DeployAsync(string stack, DeployRequest request, CancellationToken cancellation) =>
+    public Task<DeployResponse> DeployAsync(string stack, DeployRequest request, CancellationToken cancellation) =>
         CallAsync(
             HttpMethod.Post,
             DeploymentsPath(stack),
@@ -39,7 +39,7 @@ public sealed partial class EngineClient
             cancellation
         );
 
-    internal Task<DeployResponse> RollBackStackAsync(string stack, StackRollbackRequest request, CancellationToken cancellation) =>
+    public Task<DeployResponse> RollBackStackAsync(string stack, StackRollbackRequest request, CancellationToken cancellation) =>
         CallAsync(
             HttpMethod.Post,
             $"/swarm/stacks/{ApiPath.Segment(stack)}/rollback",

@@ -8,11 +8,11 @@ public sealed partial class EngineClient
 {
     /// <param name="node">Empty for all nodes.</param>
     /// <param name="isLocal">Whether the manager responds from its own state, which needs no leader.</param>
-    internal Task<DataList> DataAsync(string node, bool isLocal, CancellationToken cancellation) =>
+    public Task<DataList> DataAsync(string node, bool isLocal, CancellationToken cancellation) =>
         GetAsync("/swarm/data" + new QueryString().Add("node", node).Add("local", isLocal), InventoryJson.Default.DataList, cancellation);
 
     /// <summary>Returns <c>null</c> if the engine has no inventory, or an authorization plugin does not know its route.</summary>
-    internal async Task<DataList?> TryDataAsync(CancellationToken cancellation)
+    public async Task<DataList?> TryDataAsync(CancellationToken cancellation)
     {
         try
         {
@@ -24,12 +24,12 @@ public sealed partial class EngineClient
         }
     }
 
-    internal Task RecordBackupAsync(SavedData saved, CancellationToken cancellation) =>
+    public Task RecordBackupAsync(SavedData saved, CancellationToken cancellation) =>
         PerformAsync(HttpMethod.Post, "/swarm/data/saved", Json(saved, InventoryJson.Default.SavedData), cancellation);
 
     /// <summary>Ends the wait for a bind mount or a local volume after a restore. Returns false if no task waits for it.</summary>
     /// <param name="node">The node that has the data, or empty to give it up.</param>
-    internal async Task<bool> TryReleaseDataAsync(string name, string node, CancellationToken cancellation)
+    public async Task<bool> TryReleaseDataAsync(string name, string node, CancellationToken cancellation)
     {
         try
         {
@@ -49,7 +49,7 @@ public sealed partial class EngineClient
 
     /// <summary>Fills a volume or a path of a node. Returns false, and changes nothing, if it has files.</summary>
     /// <param name="archive"><c>null</c> to only ask.</param>
-    internal async Task<bool> TryImportDataAsync(QueryString target, Stream? archive, CancellationToken cancellation)
+    public async Task<bool> TryImportDataAsync(QueryString target, Stream? archive, CancellationToken cancellation)
     {
         try
         {
@@ -64,19 +64,19 @@ public sealed partial class EngineClient
     }
 
     /// <summary>Tells the tasks that wait for NAME@HOST, if any do, which node has got its backup.</summary>
-    internal Task RecordRestoreAsync(string reference, string node, CancellationToken cancellation)
+    public Task RecordRestoreAsync(string reference, string node, CancellationToken cancellation)
     {
         var query = new QueryString().Add("name", reference).Add("node", node).Add("restored", true);
         return PerformAsync(HttpMethod.Post, $"/swarm/data/release{query}", null, cancellation);
     }
 
-    internal Task<ContentList> ContentAsync(CancellationToken cancellation) =>
+    public Task<ContentList> ContentAsync(CancellationToken cancellation) =>
         GetAsync("/swarm/content", InventoryJson.Default.ContentList, cancellation);
 
-    internal Task<HttpResponseMessage> ExportContentAsync(string digest, CancellationToken cancellation) =>
+    public Task<HttpResponseMessage> ExportContentAsync(string digest, CancellationToken cancellation) =>
         RequestAsync(HttpMethod.Post, $"/swarm/content/{ApiPath.Segment(digest)}/export", cancellation);
 
-    internal Task ImportContentAsync(ContentBlob blob, Stream content, CancellationToken cancellation) =>
+    public Task ImportContentAsync(ContentBlob blob, Stream content, CancellationToken cancellation) =>
         PerformAsync(
             HttpMethod.Post,
             $"/swarm/content/{ApiPath.Segment(blob.Digest)}/import{new QueryString().Add("repository", blob.Repository)}",
@@ -84,7 +84,7 @@ public sealed partial class EngineClient
             cancellation
         );
 
-    internal Task ImportManifestAsync(ContentManifest manifest, string? tag, CancellationToken cancellation)
+    public Task ImportManifestAsync(ContentManifest manifest, string? tag, CancellationToken cancellation)
     {
         var query = new QueryString().Add("repository", manifest.Repository).Add("mediaType", manifest.MediaType).Add("tag", tag);
         return PerformAsync(HttpMethod.Post, $"/swarm/content/{ApiPath.Segment(manifest.Digest)}/manifest{query}", null, cancellation);

@@ -19,7 +19,7 @@ public sealed partial class EngineClient
 
     /// <summary>Docker stores the label of a limited port without a word, and opens the port to all.</summary>
     /// <exception cref="EngineClientException">A service has that label, and the engine would ignore it.</exception>
-    internal async Task RequirePortLimitsAsync(IEnumerable<Wire.ServiceSpec> specs, CancellationToken cancellation)
+    public async Task RequirePortLimitsAsync(IEnumerable<Wire.ServiceSpec> specs, CancellationToken cancellation)
     {
         const string label = "swarm.ingress.allow";
         if (specs.Any(spec => spec.Labels?.ContainsKey(label) == true) && !await LimitsAccessAsync(cancellation))

@@ -21,7 +21,7 @@ public sealed partial class EngineClient
 
     /// <summary>Rolls a service back, unless its spec has changed since it was read.</summary>
     /// <param name="revision">A number of the service's history, or <c>null</c> to undo the last change.</param>
-    internal Task<Wire.ServiceUpdateResponse> RollbackServiceAsync(Wire.Service read, int? revision, CancellationToken cancellation) =>
+    public Task<Wire.ServiceUpdateResponse> RollbackServiceAsync(Wire.Service read, int? revision, CancellationToken cancellation) =>
         WhileSpecStaysAsync(
             read,
             version =>
@@ -32,7 +32,7 @@ public sealed partial class EngineClient
         );
 
     /// <summary>Undoes the last request, even if that has changed nothing, as Docker's client does.</summary>
-    internal Task<Wire.ServiceUpdateResponse> UndoLastRequestAsync(Wire.Service read, CancellationToken cancellation) =>
+    public Task<Wire.ServiceUpdateResponse> UndoLastRequestAsync(Wire.Service read, CancellationToken cancellation) =>
         WhileSpecStaysAsync(read, version => RollbackServiceAsync(read.ID, version, read.Spec!, cancellation), cancellation);
 
     /// <summary>Lets the update of a service go beyond its canaries, unless its spec has changed since it was read.</summary>

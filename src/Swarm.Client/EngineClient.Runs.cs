@@ -9,7 +9,7 @@ public sealed partial class EngineClient
 {
     /// <summary>Runs a command with the settings of a service. Ending the enumeration stops it.</summary>
     /// <param name="auth">An X-Registry-Auth value for the request's image, or <c>null</c>.</param>
-    internal async IAsyncEnumerable<ServiceRunEvent> RunInServiceAsync(
+    public async IAsyncEnumerable<ServiceRunEvent> RunInServiceAsync(
         string service,
         ServiceRunRequest request,
         string? auth,
@@ -25,6 +25,6 @@ public sealed partial class EngineClient
     }
 
     /// <param name="target">A task, SERVICE.SLOT, or a service.</param>
-    internal Task<RunningTask[]> RunningTasksAsync(string target, CancellationToken cancellation) =>
+    public Task<RunningTask[]> RunningTasksAsync(string target, CancellationToken cancellation) =>
         CallAsync(HttpMethod.Get, $"/tasks/{ApiPath.Segment(target)}/running", null, RunJson.Default.RunningTaskArray, cancellation);
 }

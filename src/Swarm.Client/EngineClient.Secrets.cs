@@ -21,7 +21,7 @@ public sealed partial class EngineClient
 
     public Task RemoveSecretAsync(string secret, CancellationToken cancellation) => RemoveSecretAsync(secret, force: false, cancellation);
 
-    internal Task RemoveSecretAsync(string secret, bool force, CancellationToken cancellation) =>
+    public Task RemoveSecretAsync(string secret, bool force, CancellationToken cancellation) =>
         PerformAsync(HttpMethod.Delete, "/secrets/" + ApiPath.Segment(secret) + new QueryString().Add("force", force), null, cancellation);
 
     public Task<IReadOnlyList<Wire.ConfigInspect>> ConfigsAsync(

@@ -8,11 +8,11 @@ namespace Swarm.Api.Client;
 public sealed partial class EngineClient
 {
     /// <summary>Returns <c>null</c> if the engine cannot say.</summary>
-    internal Task<StackPaths?> StackPathsAsync(StackPathsRequest request, CancellationToken cancellation) =>
+    public Task<StackPaths?> StackPathsAsync(StackPathsRequest request, CancellationToken cancellation) =>
         TryPostAsync("/swarm/stack/paths", Json(request, StackJson.Default.StackPathsRequest), StackJson.Default.StackPaths, cancellation);
 
     /// <summary>Returns <c>null</c> if the engine cannot say.</summary>
-    internal Task<StackRecords?> StackRecordsAsync(StackRecordsRequest request, CancellationToken cancellation) =>
+    public Task<StackRecords?> StackRecordsAsync(StackRecordsRequest request, CancellationToken cancellation) =>
         TryPostAsync(
             "/swarm/stack/records",
             Json(request, StackJson.Default.StackRecordsRequest),
@@ -21,19 +21,19 @@ public sealed partial class EngineClient
         );
 
     /// <summary>Returns <c>null</c> if the engine cannot say.</summary>
-    internal Task<StackCheck?> CheckStackAsync(StackSteps steps, CancellationToken cancellation) =>
+    public Task<StackCheck?> CheckStackAsync(StackSteps steps, CancellationToken cancellation) =>
         TryPostAsync("/swarm/stack/check", Json(steps, StackJson.Default.StackSteps), StackJson.Default.StackCheck, cancellation);
 
     /// <summary>Stores a large archive on the managers. Returns the data and the labels of the secret that unlocks it.</summary>
-    internal Task<SecretSpec> SendStackFilesAsync(byte[] archive, CancellationToken cancellation) =>
+    public Task<SecretSpec> SendStackFilesAsync(byte[] archive, CancellationToken cancellation) =>
         CallAsync(HttpMethod.Post, "/swarm/stack/files", new ByteArrayContent(archive), SwarmJson.Default.SecretSpec, cancellation);
 
     /// <summary>Sends the data of a project's path to its volume, and returns when tasks would get it.</summary>
-    internal Task FillVolumeAsync(string volume, string node, QueryString options, HttpContent tree, CancellationToken cancellation) =>
+    public Task FillVolumeAsync(string volume, string node, QueryString options, HttpContent tree, CancellationToken cancellation) =>
         PerformAsync(HttpMethod.Post, VolumeAction(volume, "fill", node, options), tree, cancellation);
 
     /// <summary>Removes a volume from its nodes. Returns <c>null</c> if none is known, or if the engine cannot say.</summary>
-    internal async Task<VolumeRemoved?> RemoveClusterVolumeAsync(string volume, QueryString options, CancellationToken cancellation)
+    public async Task<VolumeRemoved?> RemoveClusterVolumeAsync(string volume, QueryString options, CancellationToken cancellation)
     {
         try
         {

@@ -36,7 +36,7 @@ public sealed partial class EngineClient : IDisposable
     public EngineEndpoint Endpoint { get; }
 
     /// <summary>Further headers for all requests, such as a proxy before the engine may demand.</summary>
-    internal Dictionary<string, string> Headers { get; init; } = [];
+    public Dictionary<string, string> Headers { get; init; } = [];
 
     public void Dispose()
     {

@@ -3,7 +3,7 @@ using System.Numerics;
 namespace Swarm.Api.Client;
 
 /// <summary>Writes a count with the form of its noun that fits.</summary>
-internal static class Plural
+public static class Plural
 {
     /// <summary>Returns "1 node" or "2 nodes".</summary>
     public static string Of<T>(T count, string noun)

@@ -6,7 +6,7 @@ namespace Swarm.Api.Client;
 
 /// <summary>Connects through the ssh command, which runs `docker system dial-stdio` on the remote host, like docker's client.</summary>
 /// <param name="arguments">Arguments of ssh, ending with the remote command.</param>
-internal sealed class SshTransport(IReadOnlyList<string> arguments) : EngineTransport
+public sealed class SshTransport(IReadOnlyList<string> arguments) : EngineTransport
 {
     /// <summary>A server with our package has no docker, or a link of that name, which would default to docker's socket.</summary>
     private const string DockerOrSwarm =

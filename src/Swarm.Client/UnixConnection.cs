@@ -3,7 +3,7 @@ using System.Net.Sockets;
 namespace Swarm.Api.Client;
 
 /// <summary>Connects an HTTP client to a server that listens on a unix socket.</summary>
-internal static class UnixConnection
+public static class UnixConnection
 {
     /// <exception cref="SocketException">No process listens on the socket.</exception>
     public static async ValueTask<Stream> OpenAsync(string path, CancellationToken cancellation)

@@ -26,12 +26,12 @@ using Swarm.Security.Tokens;
 namespace Swarm.Daemon;
 
 /// <summary>`swarm daemon`: creates and connects all components, and runs until it is asked to stop.</summary>
-internal static partial class NodeDaemon
+public static partial class NodeDaemon
 {
     /// <summary>Maximum time for open requests to finish after a stop request.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
 
-    internal static async Task<int> RunAsync(DaemonOptions options, CancellationToken stop)
+    public static async Task<int> RunAsync(DaemonOptions options, CancellationToken stop)
     {
         CreationMask.Reset();
         var time = TimeProvider.System;

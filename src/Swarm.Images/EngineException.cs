@@ -10,7 +10,7 @@ public sealed class EngineException(int status, string message, Exception? inner
     public int Status { get; } = status;
 
     /// <summary>What the error means if the container belongs to a task.</summary>
-    internal TaskObstacle Obstacle { get; init; }
+    public TaskObstacle Obstacle { get; init; }
 
     public static EngineException BadRequest(string message) => new(400, message);
 

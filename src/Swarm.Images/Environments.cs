@@ -1,7 +1,7 @@
 namespace Swarm.Images;
 
 /// <summary>Lists of NAME=VALUE, as images and containers have them.</summary>
-internal static class Environments
+public static class Environments
 {
     /// <summary>
     /// Merges two environments. The upper one takes precedence, and a name without a value unsets the variable.

@@ -7,13 +7,13 @@ namespace Swarm.Lab;
 public sealed partial class Lab
 {
     /// <summary>The hidden command of `swarm lab` that calls <see cref="SweepAsync"/>.</summary>
-    internal const string SweepCommand = "sweep";
+    public const string SweepCommand = "sweep";
 
     /// <summary>Its input must stay open as long as this process lives.</summary>
     private static Process? _sweeper;
 
     /// <summary>Takes down the labs whose process has ended without doing so.</summary>
-    internal static async Task SweepAsync(LabHost host, LabProgress progress, CancellationToken cancellation)
+    public static async Task SweepAsync(LabHost host, LabProgress progress, CancellationToken cancellation)
     {
         var store = new LabStore(host);
         foreach (var name in store.Names())

@@ -27,7 +27,7 @@ public sealed record LabHost(string DataRoot, string RunRoot, TimeProvider Time)
     internal string Layers => Path.Combine(DataRoot, ".layers");
 
     /// <summary>Folder of each <see cref="Linux.TaskHold"/>. It is outside the labs' folders, which a node may not see.</summary>
-    internal string Holds => Path.Combine(RunRoot, ".holds");
+    public string Holds => Path.Combine(RunRoot, ".holds");
 
     /// <summary>Socket at which this machine serves images to the nodes of a lab.</summary>
     public string ImageSocket(string lab) => Path.Combine(LabRun(lab), "images.sock");

@@ -60,16 +60,16 @@ public sealed record LabOptions
     public bool KeepOnFailure { get; init; }
 
     /// <summary>The swarm program that takes the lab down when this process has ended, or null if the lab stays.</summary>
-    internal string? Sweeper { get; init; }
+    public string? Sweeper { get; init; }
 
     /// <inheritdoc cref="State.LabRecord.SudoUser"/>
-    internal uint? SudoUser { get; init; }
+    public uint? SudoUser { get; init; }
 
     /// <inheritdoc cref="State.LabRecord.TinyThresholds"/>
-    internal long? TinyThresholds { get; init; } = Model.Thresholds.Current.Seed;
+    public long? TinyThresholds { get; init; } = Model.Thresholds.Current.Seed;
 
     /// <inheritdoc cref="State.LabRecord.SharesLayers"/>
-    internal bool SharesLayers { get; init; }
+    public bool SharesLayers { get; init; }
 
     /// <exception cref="LabException">An option is invalid.</exception>
     public LabOptions Checked()
@@ -126,7 +126,7 @@ public sealed record LabOptions
     }
 
     /// <summary>Returns the first busybox in Debian's place, in the PATH or in Fedora's place, or else Debian's path.</summary>
-    internal static string FindBusybox()
+    public static string FindBusybox()
     {
         string[] folders = ["/bin", .. (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Where(Path.IsPathRooted), "/usr/sbin"];
         var paths = Array.ConvertAll(folders, folder => Path.Combine(folder, "busybox"));

@@ -6,14 +6,14 @@ namespace Swarm.Linux;
 /// A descriptor that becomes readable when any child exits: signalfd(2) for SIGCHLD. All threads must block that signal, including the
 /// runtime's own, so the parent starts this process with <see cref="Mask"/>.
 /// </summary>
-internal sealed partial class ChildExits : IDisposable
+public sealed partial class ChildExits : IDisposable
 {
-    internal const ulong Mask = 1UL << (ChildSignal - 1);
+    public const ulong Mask = 1UL << (ChildSignal - 1);
     private const int ChildSignal = 17,
         SignalSetWords = 16,
         SignalInfoSize = 128;
 
-    internal ChildExits()
+    public ChildExits()
     {
         var signals = new ulong[SignalSetWords];
         signals[0] = Mask;
@@ -26,10 +26,10 @@ internal sealed partial class ChildExits : IDisposable
         FileDescriptors.SetNonBlocking(Descriptor);
     }
 
-    internal int Descriptor { get; }
+    public int Descriptor { get; }
 
     /// <summary>Call it before reaping, because one signal can stand for several exits.</summary>
-    internal void Reset() => FileDescriptors.Read(Descriptor, stackalloc byte[SignalInfoSize]);
+    public void Reset() => FileDescriptors.Read(Descriptor, stackalloc byte[SignalInfoSize]);
 
     public void Dispose() => FileDescriptors.Close(Descriptor);
 

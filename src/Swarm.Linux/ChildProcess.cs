@@ -38,7 +38,7 @@ public static unsafe partial class ChildProcess
     ) => Start(path, arguments, environment, descriptors, newSession, blocked: 0);
 
     /// <param name="blocked">The signals that stay blocked in the child, with signal 1 as the lowest bit.</param>
-    internal static int Start(
+    public static int Start(
         string path,
         IReadOnlyList<string> arguments,
         IReadOnlyList<string> environment,
@@ -206,7 +206,7 @@ public static unsafe partial class ChildProcess
 
     /// <summary>Returns the session of a process that has not been reaped, or -1: getsid(2).</summary>
     [LibraryImport("libc", EntryPoint = "getsid")]
-    internal static partial int SessionOf(int pid);
+    public static partial int SessionOf(int pid);
 
     /// <summary>Makes orphaned descendants children of this process instead of init's.</summary>
     public static void BecomeSubreaper()
@@ -233,7 +233,7 @@ public static unsafe partial class ChildProcess
     }
 
     /// <summary>Replaces this process with a command: execve(2). Returns only if that fails, with the reason.</summary>
-    internal static string Replace(IReadOnlyList<string> command)
+    public static string Replace(IReadOnlyList<string> command)
     {
         // .NET ignores SIGPIPE, and ignored signals stay ignored.
         RestoreDefault(Linux.Signal.BrokenPipe);

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Swarm.Linux;
 
 /// <summary>The permissions that new files of this process and its children do not get (umask(2)).</summary>
-internal static partial class CreationMask
+public static partial class CreationMask
 {
     private const uint Usual = 0b000_010_010;
 

@@ -4,12 +4,12 @@ using System.Text.Json.Serialization.Metadata;
 namespace Swarm.Linux;
 
 /// <summary>Reads records that may be damaged. Such a file is never deleted or overwritten, and the daemon reports it.</summary>
-internal static class DamagedFile
+public static class DamagedFile
 {
-    internal const string Pattern = "*.damaged-*";
+    public const string Pattern = "*.damaged-*";
 
     /// <summary>Returns <c>null</c> if the file is missing or damaged.</summary>
-    internal static T? Read<T>(string path, JsonTypeInfo<T> type, Func<T, bool> isValid)
+    public static T? Read<T>(string path, JsonTypeInfo<T> type, Func<T, bool> isValid)
         where T : class
     {
         try
@@ -25,7 +25,7 @@ internal static class DamagedFile
     }
 
     /// <summary>Like <see cref="Read"/>, for a file that the daemon is going to write again.</summary>
-    internal static T? ReadOrKeep<T>(string path, JsonTypeInfo<T> type, Func<T, bool> isValid)
+    public static T? ReadOrKeep<T>(string path, JsonTypeInfo<T> type, Func<T, bool> isValid)
         where T : class
     {
         var record = Read(path, type, isValid);
@@ -38,14 +38,14 @@ internal static class DamagedFile
     }
 
     /// <summary>Gives the file a name that no cleanup deletes, and that the daemon reports.</summary>
-    internal static void Keep(string path)
+    public static void Keep(string path)
     {
         File.Move(path, KeptName(path));
         DurableFile.SyncDirectory(Path.GetDirectoryName(path)!);
     }
 
     /// <summary>Like <see cref="Keep"/>, and puts sound content in its place. The path has a file at every moment.</summary>
-    internal static void Replace(string path, byte[] content)
+    public static void Replace(string path, byte[] content)
     {
         File.Copy(path, KeptName(path));
         DurableFile.Write(path, content);

@@ -46,7 +46,7 @@ public readonly partial record struct DeviceNode(bool IsBlock, uint Major, uint 
     }
 
     /// <summary>Names what a path leads to. Returns <c>null</c> for a regular file, a directory, or nothing.</summary>
-    internal static string? SpecialKindOf(string path)
+    public static string? SpecialKindOf(string path)
     {
         Span<byte> buffer = stackalloc byte[StatxSize];
         return (TryRead(path, buffer) ? MemoryMarshal.Read<ushort>(buffer[ModeOffset..]) & Kind : 0) switch

@@ -28,7 +28,7 @@ public static partial class DurableFile
     }
 
     /// <summary>Replaces a file that must survive a killed process whole, but means nothing after a power cut.</summary>
-    internal static void WriteUnsynced(string path, ReadOnlySpan<byte> content) =>
+    public static void WriteUnsynced(string path, ReadOnlySpan<byte> content) =>
         File.Move(WriteBeside(path, content, UnixFileMode.UserRead | UnixFileMode.UserWrite, syncs: false), path, overwrite: true);
 
     private static string WriteBeside(string path, ReadOnlySpan<byte> content, UnixFileMode mode, bool syncs)

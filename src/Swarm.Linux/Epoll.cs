@@ -81,7 +81,7 @@ public sealed unsafe partial class Epoll : IDisposable
     }
 
     /// <summary>Returns whether it watches a file. One that was closed stays until no process has it open (epoll(7)).</summary>
-    internal bool WatchesAny() => File.ReadAllText($"/proc/self/fdinfo/{_fd}").Contains("tfd:", StringComparison.Ordinal);
+    public bool WatchesAny() => File.ReadAllText($"/proc/self/fdinfo/{_fd}").Contains("tfd:", StringComparison.Ordinal);
 
     public void Dispose() => FileDescriptors.Close(_fd);
 

@@ -55,7 +55,7 @@ public static partial class MountNamespace
     public static void MountNew(string type, string source, string target, string options) =>
         MountNew(type, source, target, options, runsPrograms: false);
 
-    internal static void MountNew(string type, string source, string target, string options, bool runsPrograms)
+    public static void MountNew(string type, string source, string target, string options, bool runsPrograms)
     {
         var data = Marshal.StringToCoTaskMemUTF8(options);
         try

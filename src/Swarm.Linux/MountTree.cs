@@ -6,7 +6,7 @@ namespace Swarm.Linux;
 /// <summary>
 /// A copy of a mount and all below it, which can be attached in another mount namespace: open_tree(2), move_mount(2).
 /// </summary>
-internal sealed partial class MountTree(int descriptor) : IDisposable
+public sealed partial class MountTree(int descriptor) : IDisposable
 {
     // The numbers are the same on all architectures. glibc has functions for them only since 2.36.
     private const long OpenTree = 428,

@@ -10,13 +10,13 @@ namespace Swarm.Linux;
 /// These defaults of .NET stay on purpose: HTTP/1.1, which gives each download its own connection; no decompression, which would change
 /// digests; no `Expect: 100-continue`; no limit of connections; no credentials after a redirect; and the system's TLS versions.
 /// </remarks>
-internal static class OutgoingHttp
+public static class OutgoingHttp
 {
     /// <summary>For the name, a proxy, TCP and TLS together. Each silent name server takes five seconds (resolv.conf(5)).</summary>
-    internal static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(25);
+    public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(25);
 
     /// <param name="proxy"><c>null</c> connects directly, whatever the environment says.</param>
-    internal static SocketsHttpHandler NewHandler(IWebProxy? proxy, bool followsRedirects) =>
+    public static SocketsHttpHandler NewHandler(IWebProxy? proxy, bool followsRedirects) =>
         new()
         {
             ConnectCallback = TcpDialer.OpenAsync,

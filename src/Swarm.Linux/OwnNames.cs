@@ -6,7 +6,7 @@ namespace Swarm.Linux;
 /// Recognizes the names that the daemon generates. A cleanup deletes nothing else, because operators and other programs also put
 /// files into its directories. Each method takes a path, and judges its last part.
 /// </summary>
-internal static partial class OwnNames
+public static partial class OwnNames
 {
     /// <summary>A file in the exec root, by which a lab says that the next SIGTERM is the shutdown of the machine.</summary>
     public const string ShutdownNotice = "shutting-down";

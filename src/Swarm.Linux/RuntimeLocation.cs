@@ -1,7 +1,7 @@
 namespace Swarm.Linux;
 
 /// <summary>Lets a copy of this program with a cleared environment find a .NET runtime that is not installed for the machine.</summary>
-internal static class RuntimeLocation
+public static class RuntimeLocation
 {
     private static readonly string[] Names = ["DOTNET_ROOT", "DOTNET_ROOT_X64", "DOTNET_ROOT_ARM64"];
 

@@ -1,7 +1,7 @@
 namespace Swarm.Linux;
 
 /// <summary>The moment at which a <see cref="TaskHold"/> makes a task wait.</summary>
-internal enum HoldStage
+public enum HoldStage
 {
     /// <summary>Before its container starts.</summary>
     Start,
@@ -14,7 +14,7 @@ internal enum HoldStage
 /// Makes the new tasks of a lab's service wait for a fault. A hold is a directory with a locked file, so it ends with its process. A node
 /// creates a file there for each container that waits, and continues when that file is gone.
 /// </summary>
-internal sealed class TaskHold : IDisposable
+public sealed class TaskHold : IDisposable
 {
     /// <summary>Names the directory of all holds. Only the daemons of a lab have it.</summary>
     public const string Variable = "SWARM_NODE_HOLDS";

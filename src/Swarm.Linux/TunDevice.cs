@@ -40,7 +40,7 @@ public sealed unsafe partial class TunDevice : IDisposable
     /// Creates a TAP interface whose frames follow a struct virtio_net_hdr. They may be large TCP segments, and lack their checksum.
     /// </summary>
     /// <inheritdoc cref="Open" path="/exception"/>
-    internal static TunDevice OpenWithOffloads(string name)
+    public static TunDevice OpenWithOffloads(string name)
     {
         var device = Create(name, Frames | WithOffloadHeader);
         _ = ioctl(device.Descriptor, SetOffloads, (void*)ChecksumsAndTcpSegments); // a kernel that refuses does this work itself

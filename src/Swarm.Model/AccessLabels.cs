@@ -3,16 +3,16 @@ using System.Collections.Immutable;
 namespace Swarm.Model;
 
 /// <summary>The service labels that limit who reaches a site or a published port (docs/reference/private.md).</summary>
-internal static class AccessLabels
+public static class AccessLabels
 {
-    internal const string SiteAllow = SiteLabels.Name + ".allow",
+    public const string SiteAllow = SiteLabels.Name + ".allow",
         SiteUsers = SiteLabels.Name + ".users",
         PortAllow = "swarm.ingress.allow";
 
     /// <summary>The value that ends a protection. Nodes treat it like a missing label.</summary>
-    internal const string None = "none";
+    public const string None = "none";
 
-    internal static readonly ImmutableArray<string> All = [SiteAllow, SiteUsers, PortAllow];
+    public static readonly ImmutableArray<string> All = [SiteAllow, SiteUsers, PortAllow];
 
     private const int MaxNetworks = 200,
         MaxNameLength = 64;
@@ -20,14 +20,14 @@ internal static class AccessLabels
     private static readonly char[] Separators = [',', ' ', '\n', '\r', '\t'];
 
     /// <summary>Returns those of these labels that nodes must enforce.</summary>
-    internal static IEnumerable<string> In(ServiceSpec spec) => All.Where(label => ValueOf(spec, label) is not null);
+    public static IEnumerable<string> In(ServiceSpec spec) => All.Where(label => ValueOf(spec, label) is not null);
 
     /// <summary>Returns those that keep strangers out.</summary>
-    internal static IEnumerable<string> Guarding(ServiceSpec spec) =>
+    public static IEnumerable<string> Guarding(ServiceSpec spec) =>
         In(spec).Where(label => !ValueOf(spec, label)!.Split(Separators).Contains("0.0.0.0/0"));
 
     /// <summary>Returns those that say that everybody may come.</summary>
-    internal static IEnumerable<string> Waived(ServiceSpec spec) => All.Where(spec.Annotations.Labels.ContainsKey).Except(Guarding(spec));
+    public static IEnumerable<string> Waived(ServiceSpec spec) => All.Where(spec.Annotations.Labels.ContainsKey).Except(Guarding(spec));
 
     /// <summary>Returns a sentence for each label that seems to protect something, and does not.</summary>
     internal static IEnumerable<string> MistakesIn(ServiceSpec spec)
@@ -77,7 +77,7 @@ internal static class AccessLabels
         spec.Task.Networks.Concat(spec.Networks).Any(network => network.Target == "host");
 
     /// <exception cref="FormatException">A label is invalid, or would protect nothing.</exception>
-    internal static void Check(ServiceSpec spec)
+    public static void Check(ServiceSpec spec)
     {
         var misplaced = All.Where(spec.Task.Container.Labels.ContainsKey).Except(spec.Annotations.Labels.Keys);
         if (misplaced.FirstOrDefault() is { } label)
@@ -128,7 +128,7 @@ internal static class AccessLabels
     }
 
     /// <summary>Returns the allowed addresses, or <c>null</c> for all. A malformed list from an older manager denies all.</summary>
-    internal static ImmutableArray<string>? PortClientsOf(ServiceSpec spec)
+    public static ImmutableArray<string>? PortClientsOf(ServiceSpec spec)
     {
         try
         {
@@ -141,11 +141,11 @@ internal static class AccessLabels
     }
 
     /// <summary>Returns the name of the secret with the users of a site, or <c>null</c>.</summary>
-    internal static string? SecretOf(ServiceSpec spec) => ValueOf(spec, SiteUsers);
+    public static string? SecretOf(ServiceSpec spec) => ValueOf(spec, SiteUsers);
 
     /// <summary>Gives the target of a rollback today's protection, so that it opens nothing and replaces no password.</summary>
     /// <param name="earlier">A spec whose labels the target replaces on purpose. Only those that were set since then are kept.</param>
-    internal static ServiceSpec Keep(ServiceSpec target, ServiceSpec current, ServiceSpec? earlier = null)
+    public static ServiceSpec Keep(ServiceSpec target, ServiceSpec current, ServiceSpec? earlier = null)
     {
         var kept = current.Annotations.Labels.Where(label =>
             All.Contains(label.Key) && earlier?.Annotations.Labels.Contains(label) != true

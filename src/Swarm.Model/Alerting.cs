@@ -72,7 +72,7 @@ public sealed record AlertReceiver : VersionedRecord
 
     public override string ToString() => $"AlertReceiver {{ Name = {Name} }}";
 
-    internal bool Lacks(Alert alert) =>
+    public bool Lacks(Alert alert) =>
         Kind != ReceiverKind.Ping
         && alert.Notice is { } notice
         && notice.Serial > Delivered
@@ -113,7 +113,7 @@ public sealed record Alert : VersionedRecord
     public AlertNotice? Notice { get; init; }
 
     /// <summary>Returns whether the failure has been announced, and its end has not.</summary>
-    internal bool IsOpen() => Notice is { EndedAt: null };
+    public bool IsOpen() => Notice is { EndedAt: null };
 }
 
 [MessagePackObject]

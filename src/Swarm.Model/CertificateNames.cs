@@ -1,9 +1,9 @@
 namespace Swarm.Model;
 
 /// <summary>The secret of a certificate from ACME is named tls-HOST-ID. Users say tls-HOST, which outlasts its renewals.</summary>
-internal static class CertificateNames
+public static class CertificateNames
 {
-    internal const string HostLabel = "swarm.http.certificate",
+    public const string HostLabel = "swarm.http.certificate",
         DirectoryLabel = "swarm.http.acme";
 
     private const string Prefix = "tls-";
@@ -12,19 +12,19 @@ internal static class CertificateNames
     private const int HostInName = 50,
         IdInName = 8;
 
-    internal static string Of(string host, string id) => StemOf(host) + id[..IdInName];
+    public static string Of(string host, string id) => StemOf(host) + id[..IdInName];
 
     /// <summary>Returns whether a name is tls-HOST, or an earlier tls-HOST-ID, for the host of a secret with these labels.</summary>
-    internal static bool Means(string name, IReadOnlyDictionary<string, string?>? labels) =>
+    public static bool Means(string name, IReadOnlyDictionary<string, string?>? labels) =>
         labels?.GetValueOrDefault(HostLabel) is { } host
         && labels.ContainsKey(DirectoryLabel)
         && (name == Prefix + host || (host.Length <= HostInName && IsOf(host, name)));
 
     /// <summary>Returns whether a name is tls-HOST for a secret of which only the name is known.</summary>
-    internal static bool Abbreviates(string name, string? secretName) => HostIn(name) is { } host && IsOf(host, secretName ?? "");
+    public static bool Abbreviates(string name, string? secretName) => HostIn(name) is { } host && IsOf(host, secretName ?? "");
 
     /// <summary>Returns what to add to the message about a missing secret.</summary>
-    internal static string HintFor(string name) =>
+    public static string HintFor(string name) =>
         HostIn(name) is null ? "" : " (a site's certificate exists once ACME has issued it: deploy the site first, and see swarm proxy ls)";
 
     private static string? HostIn(string name) =>

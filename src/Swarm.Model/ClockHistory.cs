@@ -7,7 +7,7 @@ namespace Swarm.Model;
 [MessagePackObject]
 public sealed record ClockHistory : VersionedRecord, IStoreObject
 {
-    internal const string OnlyId = "clock";
+    public const string OnlyId = "clock";
 
     [Key(0)]
     public string Id { get; init; } = OnlyId;
@@ -27,7 +27,7 @@ public sealed record ClockHistory : VersionedRecord, IStoreObject
 
     public IStoreObject WithMeta(Meta meta) => this with { Meta = meta };
 
-    internal TimeSpan OffsetAt(DateTimeOffset storeTime)
+    public TimeSpan OffsetAt(DateTimeOffset storeTime)
     {
         for (var i = Steps.Length - 1; i >= 0; i--)
         {
@@ -41,7 +41,7 @@ public sealed record ClockHistory : VersionedRecord, IStoreObject
     }
 
     /// <summary>Adds a step. At the limit, the smallest of the others makes room, which changes the displayed times least.</summary>
-    internal ClockHistory With(ClockStep step)
+    public ClockHistory With(ClockStep step)
     {
         var kept = Steps;
         if (kept.Length >= Thresholds.Current.ClockSteps)

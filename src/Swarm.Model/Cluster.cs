@@ -142,7 +142,7 @@ public enum EncryptionPolicy : byte
 [MessagePackObject]
 public sealed record ClusterSpec : VersionedRecord
 {
-    internal const ulong DefaultSnapshotInterval = 10_000,
+    public const ulong DefaultSnapshotInterval = 10_000,
         DefaultEntriesForSlowFollowers = 500;
 
     [Key(0)]

@@ -6,7 +6,7 @@ namespace Swarm.Model;
 /// Joins letters with the accents that follow them, as Unicode's form NFC does, for Latin, Greek, Cyrillic, kana and Hangul.
 /// <see cref="string.Normalize()"/> needs ICU, which the program does not load.
 /// </summary>
-internal static class ComposedText
+public static class ComposedText
 {
     /// <summary>The arithmetic of Hangul syllables (The Unicode Standard, section 3.12).</summary>
     private const int FirstSyllable = 0xAC00,
@@ -55,7 +55,7 @@ internal static class ComposedText
         ('\u309A', "はぱひぴふぷへぺほぽハパヒピフプヘペホポ"),
     ];
 
-    internal static string Of(string text)
+    public static string Of(string text)
     {
         var result = new StringBuilder(text.Length);
         foreach (var next in text)

@@ -13,14 +13,14 @@ public sealed record Condition : VersionedRecord
     public const string ListenerTopic = "listener";
 
     /// <summary>The subjects of the proxy's two listeners.</summary>
-    internal const string HttpProxy = "the HTTP proxy",
+    public const string HttpProxy = "the HTTP proxy",
         HttpsProxy = "the HTTPS proxy";
 
     /// <summary>A node with a failure of this topic cannot start tasks.</summary>
-    internal const string StorageTopic = "storage";
+    public const string StorageTopic = "storage";
 
     /// <summary>Each node whose proxy cannot serve a site reports this topic.</summary>
-    internal const string SiteTopic = "site";
+    public const string SiteTopic = "site";
 
     /// <summary>The kind of problem, such as network or ports.</summary>
     [Key(0)]
@@ -97,5 +97,5 @@ public sealed record Condition : VersionedRecord
             IsIncident = IsIncident,
         };
 
-    internal static string Printable(string? text) => TerminalText.Printable(string.Concat((text ?? "").EnumerateRunes().Take(MaxText)));
+    public static string Printable(string? text) => TerminalText.Printable(string.Concat((text ?? "").EnumerateRunes().Take(MaxText)));
 }

@@ -92,7 +92,7 @@ public sealed class ConditionBoard(TimeProvider time)
     }
 
     /// <summary>Returns all conditions, also those for which a node's report has no room.</summary>
-    internal List<Condition> Collect()
+    public List<Condition> Collect()
     {
         List<Condition> all = [.. _sections.SelectMany(section => section.Collect())];
         lock (_lock)

@@ -6,7 +6,7 @@ namespace Swarm.Model;
 [MessagePackObject]
 public sealed record LocalVolume : VersionedRecord
 {
-    internal const int MaxPerNode = 1000;
+    public const int MaxPerNode = 1000;
 
     [Key(0)]
     public string Name { get; init; } = "";
@@ -19,7 +19,7 @@ public sealed record LocalVolume : VersionedRecord
 [MessagePackObject]
 public sealed record NodeDataBackup : VersionedRecord
 {
-    internal const int MaxPerCluster = 1000;
+    public const int MaxPerCluster = 1000;
 
     [Key(0)]
     public string Name { get; init; } = "";
@@ -82,20 +82,20 @@ public sealed record AwaitedData : VersionedRecord
     public string EmptyNodeId { get; init; } = "";
 
     [IgnoreMember]
-    internal bool IsPath => Name.StartsWith('/');
+    public bool IsPath => Name.StartsWith('/');
 
     [IgnoreMember]
-    internal string Reference => Hostname.Length > 0 ? $"{Name}@{Hostname}" : Name;
+    public string Reference => Hostname.Length > 0 ? $"{Name}@{Hostname}" : Name;
 
     [IgnoreMember]
-    internal string Remedy =>
+    public string Remedy =>
         $"put its files on a node and run `swarm volume recover {Reference} --existing --node NODE`, or start without them with --empty";
 
-    internal bool IsFor(SwarmTask task) =>
+    public bool IsFor(SwarmTask task) =>
         task.ServiceName == Service && (Slot == 0 || Slot == task.Slot) && task.Spec.Container.Mounts.Any(HasSource);
 
     /// <summary>Returns false if only earlier revisions have the mount.</summary>
-    internal bool IsMountedBy(Service? service) =>
+    public bool IsMountedBy(Service? service) =>
         service?.Spec.Annotations.Name == Service && service.Spec.Task.Container.Mounts.Any(HasSource);
 
     private bool HasSource(Mount mount) =>

@@ -42,7 +42,7 @@ public static class DependencyLabel
     }
 
     /// <summary>Returns the dependencies of a spec. An older manager may have stored an invalid label, which has none.</summary>
-    internal static IReadOnlyList<ServiceDependency> In(ServiceSpec spec) =>
+    public static IReadOnlyList<ServiceDependency> In(ServiceSpec spec) =>
         spec.Annotations.Labels.TryGetValue(Name, out var text) ? TryParse(text) ?? [] : [];
 
     public static string Text(IEnumerable<ServiceDependency> dependencies) =>

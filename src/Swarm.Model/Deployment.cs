@@ -72,7 +72,7 @@ public sealed record Deployment : VersionedRecord, IStoreObject
 
     public IStoreObject WithMeta(Meta meta) => this with { Meta = meta };
 
-    internal static string IdOf(string stack, int number) => $"{stack}#{number}";
+    public static string IdOf(string stack, int number) => $"{stack}#{number}";
 }
 
 public enum DeploymentKind : byte

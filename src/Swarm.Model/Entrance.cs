@@ -19,10 +19,10 @@ public sealed record Entrance : VersionedRecord
     public string Path { get; init; } = "";
 
     [IgnoreMember]
-    internal bool IsSite => Label != AccessLabels.PortAllow;
+    public bool IsSite => Label != AccessLabels.PortAllow;
 
     [IgnoreMember]
-    internal string Text =>
+    public string Text =>
         this switch
         {
             { IsSite: true } => Place + Path,
@@ -32,7 +32,7 @@ public sealed record Entrance : VersionedRecord
         };
 
     /// <summary>A redirect shows nothing of a service, and a port on the loopback address is no way in for a stranger.</summary>
-    internal static IEnumerable<Entrance> Of(ServiceSpec spec)
+    public static IEnumerable<Entrance> Of(ServiceSpec spec)
     {
         foreach (var address in SiteLabels.Find(spec)?.Addresses ?? [])
         {
@@ -68,7 +68,7 @@ public sealed record Entrance : VersionedRecord
     }
 
     /// <summary>Returns those that keep strangers out.</summary>
-    internal static IEnumerable<Entrance> GuardedIn(ServiceSpec spec) =>
+    public static IEnumerable<Entrance> GuardedIn(ServiceSpec spec) =>
         AccessLabels.Guarding(spec).ToList() is [_, ..] labels ? Of(spec).Where(entrance => labels.Contains(entrance.Label)) : [];
 
     /// <summary>Returns whether both have the same label and the same port or host name. A wildcard has all its names.</summary>
@@ -76,7 +76,7 @@ public sealed record Entrance : VersionedRecord
 
     private bool Covers(Entrance other) => Place == other.Place || (Place.StartsWith('*') && Place == SiteAddress.WildcardOf(other.Place));
 
-    internal static bool IsLoopback(ServiceSpec spec, PortConfig port) =>
+    public static bool IsLoopback(ServiceSpec spec, PortConfig port) =>
         port.PublishMode == PublishMode.Host
         && ProjectLabels
             .AddressesOf(spec.Task.Container, port)

@@ -6,7 +6,7 @@ namespace Swarm.Model;
 /// <summary>
 /// Calls MessagePack for the generated formatters. The compiler would otherwise inline these calls, which takes up to 2 kB for each field.
 /// </summary>
-internal static class FieldCodec
+public static class FieldCodec
 {
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static void WriteString(ref MessagePackWriter writer, string? value) => writer.Write(value);

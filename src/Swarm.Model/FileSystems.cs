@@ -1,7 +1,7 @@
 namespace Swarm.Model;
 
 /// <summary>Says where the types of file systems keep their files. It is safe to take an unknown type for a local disk.</summary>
-internal static class FileSystems
+public static class FileSystems
 {
     /// <summary>Those that the kernel makes up, or keeps in memory.</summary>
     private static readonly string[] OfKernel =
@@ -16,7 +16,7 @@ internal static class FileSystems
 
     private static readonly string[] LocalInUserSpace = ["fuse.fuse-overlayfs", "fuse.mergerfs"];
 
-    internal static MountPlace PlaceOf(string type)
+    public static MountPlace PlaceOf(string type)
     {
         if (OfKernel.Contains(type))
         {

@@ -4,17 +4,17 @@ namespace Swarm.Model;
 /// Reads from a network's table which tasks are gone, so that their connections must end. The sockets of containers, the published ports
 /// and the proxy all follow this. A task is gone when it has left the table, when it is replaced, and when its node is lost.
 /// </summary>
-internal static class GoneTasks
+public static class GoneTasks
 {
     /// <summary>How long a node is down before the leader declares it lost.</summary>
-    internal static readonly TimeSpan LossTime = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan LossTime = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// Returns the endpoints, as they were before, that have a new reason to be gone. A replaced task that was only cut off may connect
     /// again, so the loss of its node counts once more.
     /// </summary>
     /// <param name="nodeId">The node that asks.</param>
-    internal static IEnumerable<KeyValuePair<string, NetworkEndpoint>> Between(NetworkTable before, NetworkTable now, string nodeId)
+    public static IEnumerable<KeyValuePair<string, NetworkEndpoint>> Between(NetworkTable before, NetworkTable now, string nodeId)
     {
         if (before.Endpoints == now.Endpoints && before.Peers == now.Peers)
         {
@@ -35,7 +35,7 @@ internal static class GoneTasks
     }
 
     /// <summary>Returns whether the node has come back from being down. Others may have aborted their connections to its tasks.</summary>
-    internal static bool HasReturned(NetworkTable before, NetworkTable now, string nodeId) =>
+    public static bool HasReturned(NetworkTable before, NetworkTable now, string nodeId) =>
         ReturnOf(now, nodeId) is { } returnedAt && returnedAt != ReturnOf(before, nodeId);
 
     /// <summary>

@@ -20,21 +20,21 @@ public sealed record KeptVolumes : VersionedRecord
     [Key(3)]
     public string Beside { get; init; } = "";
 
-    internal static string Format(IEnumerable<(string Name, string Target)> volumes) =>
+    public static string Format(IEnumerable<(string Name, string Target)> volumes) =>
         string.Join('\n', volumes.Select(volume => $"{volume.Name}:{volume.Target}"));
 
-    internal static IEnumerable<(string Name, string Target)> Parse(string? mounts) =>
+    public static IEnumerable<(string Name, string Target)> Parse(string? mounts) =>
         from line in (mounts ?? "").Split('\n')
         let fields = line.Split(':', 2)
         where fields.Length == 2
         select (fields[0], fields[1]);
 
     /// <summary>Returns the anonymous volumes on which a task has run, except for the disposable ones.</summary>
-    internal static IEnumerable<(string Name, string Target)> UsedBy(SwarmTask task) =>
+    public static IEnumerable<(string Name, string Target)> UsedBy(SwarmTask task) =>
         Parse(task.Status.Container?.AnonymousMounts).Where(volume => !IsDisposable(task.Spec, volume.Target));
 
     /// <summary>Returns whether a task gets an anonymous volume of an earlier one.</summary>
-    internal static bool Inherits(SwarmTask task, SwarmTask earlier) =>
+    public static bool Inherits(SwarmTask task, SwarmTask earlier) =>
         Parse(task.InheritedVolumes).Intersect(UsedBy(earlier)).Any(volume => !IsDisposable(task.Spec, volume.Target));
 
     /// <summary>The labels of the service do not count here, because a task keeps those with which it was created.</summary>

@@ -1,13 +1,13 @@
 namespace Swarm.Model;
 
 /// <summary>Reads the durations in the labels of services, such as 90s, 1h30m or 7d.</summary>
-internal static class LabelDuration
+public static class LabelDuration
 {
     /// <summary>Keeps sums with a date within the range of dates.</summary>
-    internal static readonly TimeSpan Max = TimeSpan.FromDays(366);
+    public static readonly TimeSpan Max = TimeSpan.FromDays(366);
 
     /// <summary>Returns <c>null</c> if the text is no duration, or too long a one.</summary>
-    internal static TimeSpan? Parse(ReadOnlySpan<char> text) =>
+    public static TimeSpan? Parse(ReadOnlySpan<char> text) =>
         DurationText.Nanoseconds(text, DurationUnits.SecondsToDays) / TimeSpan.NanosecondsPerTick is { } ticks && ticks <= Max.Ticks
             ? TimeSpan.FromTicks((long)ticks)
             : null;

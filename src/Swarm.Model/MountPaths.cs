@@ -1,18 +1,17 @@
 namespace Swarm.Model;
 
 /// <summary>Judges the sources and targets of mounts by their text.</summary>
-internal static class MountPaths
+public static class MountPaths
 {
     /// <summary>The source of a mount that gives a container the API for readers, wherever the node has its exec root.</summary>
-    internal const string ReadSocket = "/run/swarm/read.sock";
+    public const string ReadSocket = "/run/swarm/read.sock";
 
     /// <summary>Returns whether a path is the other one, or a directory above it.</summary>
-    internal static bool Contains(string outer, string inner) =>
-        (inner + "/").StartsWith(outer.TrimEnd('/') + "/", StringComparison.Ordinal);
+    public static bool Contains(string outer, string inner) => (inner + "/").StartsWith(outer.TrimEnd('/') + "/", StringComparison.Ordinal);
 
     /// <summary>Returns whether a path is Docker's socket, its directory, or the socket that readers get in its place.</summary>
-    internal static bool HasDockerSocket(string? path) =>
+    public static bool HasDockerSocket(string? path) =>
         Path.GetFileName(path) == "docker.sock" || path is "/var/run" or "/run" || IsReadSocket(path);
 
-    internal static bool IsReadSocket(string? path) => path is ReadSocket or $"/var{ReadSocket}";
+    public static bool IsReadSocket(string? path) => path is ReadSocket or $"/var{ReadSocket}";
 }

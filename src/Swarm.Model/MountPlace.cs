@@ -1,7 +1,7 @@
 namespace Swarm.Model;
 
 /// <summary>Where the writes to a mount end up.</summary>
-internal enum MountPlace
+public enum MountPlace
 {
     /// <summary>In memory, in a socket, or under a name that no later task will use.</summary>
     Nowhere,

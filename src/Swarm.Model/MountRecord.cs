@@ -1,7 +1,7 @@
 namespace Swarm.Model;
 
 /// <summary>What the source of a project's mount is (docs/reference/mounts.md).</summary>
-internal enum SourceKind
+public enum SourceKind
 {
     Undeclared,
     Files,
@@ -15,17 +15,17 @@ internal enum SourceKind
 /// </summary>
 /// <param name="Source">A path relative to the project, an absolute path on nodes, or the name of a volume.</param>
 /// <param name="Home">The volume or the path that the task mounts. It is empty for a copy.</param>
-internal sealed record MountRecord(string Source, string Target, SourceKind Kind, string Home)
+public sealed record MountRecord(string Source, string Target, SourceKind Kind, string Home)
 {
     /// <summary>Says why the files of an undeclared mount cannot change.</summary>
-    internal const string Conflict =
+    public const string Conflict =
         "tasks have written to another version of it. Add :files to its mount to get the project's files, "
         + "or :data to keep what is there, and deploy the stack again";
 
     /// <summary>For a path on nodes: the host name of the only node on which the deployment has found files there.</summary>
-    internal string? Node { get; init; }
+    public string? Node { get; init; }
 
-    internal static string Format(IEnumerable<MountRecord> records) =>
+    public static string Format(IEnumerable<MountRecord> records) =>
         string.Join(
             ',',
             from record in records
@@ -34,7 +34,7 @@ internal sealed record MountRecord(string Source, string Target, SourceKind Kind
         );
 
     /// <summary>Leaves out entries that it cannot read, because anyone can set a label.</summary>
-    internal static IEnumerable<MountRecord> Parse(string? label)
+    public static IEnumerable<MountRecord> Parse(string? label)
     {
         foreach (var entry in (label ?? "").Split(','))
         {
@@ -50,10 +50,10 @@ internal sealed record MountRecord(string Source, string Target, SourceKind Kind
     }
 
     /// <summary>Returns <c>null</c> for a service that an earlier version has deployed.</summary>
-    internal static SourceKind? KindOf(IReadOnlyDictionary<string, string> serviceLabels, string target) =>
+    public static SourceKind? KindOf(IReadOnlyDictionary<string, string> serviceLabels, string target) =>
         Parse(serviceLabels.GetValueOrDefault(ProjectLabels.Kinds)).FirstOrDefault(record => record.Target == target)?.Kind;
 
-    internal static string NameOf(SourceKind kind) => kind.ToString().ToLowerInvariant();
+    public static string NameOf(SourceKind kind) => kind.ToString().ToLowerInvariant();
 
     private static string Escape(string text) => string.Join('/', text.Split('/').Select(Uri.EscapeDataString));
 }

@@ -302,7 +302,7 @@ public sealed record NodeStatus : VersionedRecord
 
     /// <summary>The address that carries the overlay networks.</summary>
     [IgnoreMember]
-    internal string DataAddress => DataPathAddress.Length > 0 ? DataPathAddress : Address;
+    public string DataAddress => DataPathAddress.Length > 0 ? DataPathAddress : Address;
 }
 
 [MessagePackObject]

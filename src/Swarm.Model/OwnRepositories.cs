@@ -1,10 +1,10 @@
 namespace Swarm.Model;
 
 /// <summary>The repositories in which the managers keep what the cluster has made. No client of the registry can name them.</summary>
-internal static class OwnRepositories
+public static class OwnRepositories
 {
-    internal const string Files = "(stacks)",
+    public const string Files = "(stacks)",
         Images = "(images)";
 
-    internal static bool Contains(string repository) => repository is Files or Images;
+    public static bool Contains(string repository) => repository is Files or Images;
 }

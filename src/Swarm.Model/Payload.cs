@@ -20,7 +20,7 @@ public interface IPayload : IStoreObject
 public sealed record Secret : VersionedRecord, IPayload
 {
     /// <summary>The data must have fewer bytes than this, as in Docker.</summary>
-    internal const int SizeLimit = 500 * 1024;
+    public const int SizeLimit = 500 * 1024;
 
     [Key(0)]
     public string Id { get; init; } = "";
@@ -55,7 +55,7 @@ public sealed record Secret : VersionedRecord, IPayload
 public sealed record Config : VersionedRecord, IPayload
 {
     /// <summary>The data must have fewer bytes than this, as in Docker.</summary>
-    internal const int SizeLimit = 1000 * 1024;
+    public const int SizeLimit = 1000 * 1024;
 
     [Key(0)]
     public string Id { get; init; } = "";

@@ -5,12 +5,12 @@ namespace Swarm.Model;
 /// <c>null</c>. What a service has already, it may keep, so that one from an older version can still be scaled.
 /// </summary>
 /// <param name="guarded">The entrances that other services guard, and those that any service has guarded earlier.</param>
-internal sealed class Protection(IEnumerable<Entrance> guarded)
+public sealed class Protection(IEnumerable<Entrance> guarded)
 {
     private readonly ILookup<string, Entrance> _byPlace = guarded.ToLookup(entrance => entrance.Place);
 
     /// <param name="current">Is empty for a new service.</param>
-    internal string? RefusalOfChange(ServiceSpec spec, ServiceSpec current)
+    public string? RefusalOfChange(ServiceSpec spec, ServiceSpec current)
     {
         if (AccessLabels.MistakesIn(spec).Except(AccessLabels.MistakesIn(current)).FirstOrDefault() is { } mistake)
         {
@@ -25,7 +25,7 @@ internal sealed class Protection(IEnumerable<Entrance> guarded)
 
     /// <summary>An earlier `none` is no consent to open what is guarded today, so only the current one counts.</summary>
     /// <param name="target">Has the labels that <see cref="AccessLabels.Keep"/> gives it.</param>
-    internal string? RefusalOfRollback(ServiceSpec target, ServiceSpec current)
+    public string? RefusalOfRollback(ServiceSpec target, ServiceSpec current)
     {
         var open = Entrance.Of(current).Except(Entrance.GuardedIn(current)).ToHashSet();
         var waived = AccessLabels.Waived(current).ToList();
@@ -45,7 +45,7 @@ internal sealed class Protection(IEnumerable<Entrance> guarded)
     }
 
     /// <summary>Refuses a new guard on a host name where another service would stay open without saying so.</summary>
-    internal static string? RefusalOfNeighbours(ServiceSpec spec, ServiceSpec current, IEnumerable<ServiceSpec> others)
+    public static string? RefusalOfNeighbours(ServiceSpec spec, ServiceSpec current, IEnumerable<ServiceSpec> others)
     {
         var kept = Entrance.GuardedIn(current).Select(entrance => (entrance.Label, entrance.Place));
         var added = Entrance

@@ -53,5 +53,5 @@ public sealed record ProxyConfiguration : VersionedRecord
     public TimeSpan LongestGrace { get; init; }
 
     /// <summary>Returns whether a node must pass its visitors to others.</summary>
-    internal bool IsOutOfFront(string nodeId) => !NeedsDrainedNodes && DrainedNodes.Contains(nodeId);
+    public bool IsOutOfFront(string nodeId) => !NeedsDrainedNodes && DrainedNodes.Contains(nodeId);
 }

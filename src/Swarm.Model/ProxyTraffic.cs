@@ -13,9 +13,9 @@ public sealed class ProxyTraffic
     public IEnumerable<ServiceTraffic> Services => _services.Select(pair => pair.Value);
 
     /// <summary>The connections that the proxy has closed at its limit, without a request and with one.</summary>
-    internal (long Idle, long Busy) Evictions => (Interlocked.Read(ref _evictedIdle), Interlocked.Read(ref _evictedBusy));
+    public (long Idle, long Busy) Evictions => (Interlocked.Read(ref _evictedIdle), Interlocked.Read(ref _evictedBusy));
 
-    internal void RecordEviction(bool isBusy) => Interlocked.Increment(ref isBusy ? ref _evictedBusy : ref _evictedIdle);
+    public void RecordEviction(bool isBusy) => Interlocked.Increment(ref isBusy ? ref _evictedBusy : ref _evictedIdle);
 
     /// <summary>Counts a request. Only the first one of a service allocates.</summary>
     /// <param name="status">The HTTP status. Values outside of 100 to 599 are counted as 0.</param>

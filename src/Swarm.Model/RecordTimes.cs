@@ -1,18 +1,18 @@
 namespace Swarm.Model;
 
 /// <summary>Converts the store's times in a record that is displayed, sent to a node, backed up or restored.</summary>
-internal static class RecordTimes
+public static class RecordTimes
 {
-    internal delegate DateTimeOffset Conversion(DateTimeOffset time);
+    public delegate DateTimeOffset Conversion(DateTimeOffset time);
 
-    internal static Meta WithTimes(this Meta meta, Conversion convert) =>
+    public static Meta WithTimes(this Meta meta, Conversion convert) =>
         meta with
         {
             CreatedAt = convert(meta.CreatedAt),
             UpdatedAt = convert(meta.UpdatedAt),
         };
 
-    internal static Service WithTimes(this Service service, Conversion convert) =>
+    public static Service WithTimes(this Service service, Conversion convert) =>
         service with
         {
             Meta = service.Meta.WithTimes(convert),
@@ -28,7 +28,7 @@ internal static class RecordTimes
             Cron = service.Cron?.WithTimes(convert),
         };
 
-    internal static CronRun WithTimes(this CronRun run, Conversion convert) =>
+    public static CronRun WithTimes(this CronRun run, Conversion convert) =>
         run with
         {
             StartedAt = convert.IfSet(run.StartedAt),

@@ -22,9 +22,9 @@ public sealed record RemovedService : VersionedRecord
     public string DataName { get; init; } = "";
 
     [IgnoreMember]
-    internal string NameOfData => DataName.Length > 0 ? DataName : Annotations.Name;
+    public string NameOfData => DataName.Length > 0 ? DataName : Annotations.Name;
 
-    internal static string RepositoryOf(string image)
+    public static string RepositoryOf(string image)
     {
         var name = image.Split('@')[0];
         return name.LastIndexOf(':') is var colon && colon > name.LastIndexOf('/') ? name[..colon] : name;

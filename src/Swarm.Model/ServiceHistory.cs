@@ -29,11 +29,11 @@ public sealed record ServiceHistory : VersionedRecord
     [Key(4)]
     public long BaseVersion { get; init; }
 
-    internal Revision? Find(int number) => Revisions.FirstOrDefault(revision => revision.Number == number);
+    public Revision? Find(int number) => Revisions.FirstOrDefault(revision => revision.Number == number);
 
-    internal RevisionState? StateOf(int number) => Find(number)?.State;
+    public RevisionState? StateOf(int number) => Find(number)?.State;
 
-    internal ServiceHistory With(Revision changed) =>
+    public ServiceHistory With(Revision changed) =>
         this with
         {
             Revisions = [.. Revisions.Prepend(changed).DistinctBy(revision => revision.Number).OrderBy(revision => revision.Number)],

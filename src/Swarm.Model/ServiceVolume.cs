@@ -93,7 +93,7 @@ public sealed record ServiceVolume : VersionedRecord, IStoreObject
 
     /// <summary>The data, unless a failover or an earlier version has given the volume another node since.</summary>
     [IgnoreMember]
-    internal VolumeData? Identity => Data?.NodeId == NodeId ? Data : null;
+    public VolumeData? Identity => Data?.NodeId == NodeId ? Data : null;
 
     [IgnoreMember]
     public string? UniqueName => null;

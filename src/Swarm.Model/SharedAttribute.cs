@@ -6,4 +6,4 @@ namespace Swarm.Model;
 /// time.
 /// </summary>
 [AttributeUsage(AttributeTargets.Property)]
-public sealed class SharedAttribute : Attribute;
+internal sealed class SharedAttribute : Attribute;

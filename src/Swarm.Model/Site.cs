@@ -51,10 +51,10 @@ public sealed record Site : VersionedRecord
     public IEnumerable<SiteAddress> AllAddresses => Addresses.Concat(Redirects);
 
     /// <summary>Restores the service of a private site, which leaders of release 1.4 send in its guard.</summary>
-    internal Site Revealed() => Guard is { ServiceId: [_, ..] id } ? this with { ServiceId = id } : this;
+    public Site Revealed() => Guard is { ServiceId: [_, ..] id } ? this with { ServiceId = id } : this;
 
     /// <summary>The route to the tasks of the current revision.</summary>
-    internal TaskRoute Route() =>
+    public TaskRoute Route() =>
         new()
         {
             Port = Port,

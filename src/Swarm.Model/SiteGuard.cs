@@ -46,7 +46,7 @@ public sealed record SiteUser : VersionedRecord
     public byte[] Hash { get; init; } = [];
 
     /// <summary>The secret's random id is the salt, so every leader computes the same hash.</summary>
-    internal static byte[] HashOf(string secretId, string name, ReadOnlySpan<byte> password) =>
+    public static byte[] HashOf(string secretId, string name, ReadOnlySpan<byte> password) =>
         Rfc2898DeriveBytes.Pbkdf2(
             password,
             Encoding.UTF8.GetBytes($"{secretId}:{name}"),

@@ -22,7 +22,7 @@ public static class StackName
 
     /// <summary>Returns the host name that a task keeps if it owns data.</summary>
     /// <param name="service">With the prefix of its stack.</param>
-    internal static string HostnameOf(string service, string suffix = "") =>
+    public static string HostnameOf(string service, string suffix = "") =>
         string.Concat(service.Take(MaxHostname - suffix.Length).Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '-'))
         + suffix;
 }

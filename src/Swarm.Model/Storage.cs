@@ -1,7 +1,7 @@
 namespace Swarm.Model;
 
 /// <summary>What a node has found behind a mount. The values are stored.</summary>
-internal enum Storage
+public enum Storage
 {
     /// <summary>Nothing that keeps a task's writes.</summary>
     None = 0,
@@ -19,22 +19,22 @@ internal enum Storage
 }
 
 /// <summary>Writes the <see cref="Storage"/> of a task's mounts as one digit each, in the order of the mounts.</summary>
-internal static class StorageList
+public static class StorageList
 {
-    internal static bool IsOnServer(this Storage storage) => storage is Storage.ServerPath or Storage.ServerVolume;
+    public static bool IsOnServer(this Storage storage) => storage is Storage.ServerPath or Storage.ServerVolume;
 
-    internal static string Format(IEnumerable<Storage> all) => string.Concat(all.Select(storage => (int)storage)).TrimEnd('0');
+    public static string Format(IEnumerable<Storage> all) => string.Concat(all.Select(storage => (int)storage)).TrimEnd('0');
 
     /// <summary>Leaves out the mounts with <see cref="Storage.None"/>.</summary>
-    internal static IEnumerable<(Mount Mount, Storage Storage)> Parse(TaskSpec spec, string? list) =>
+    public static IEnumerable<(Mount Mount, Storage Storage)> Parse(TaskSpec spec, string? list) =>
         from pair in spec.Container.Mounts.Zip(list ?? "", (mount, digit) => (Mount: mount, Storage: (Storage)(digit - '0')))
         where pair.Storage is > Storage.None and <= Storage.ServerVolume
         select pair;
 
-    internal static IEnumerable<(Mount Mount, Storage Storage)> ReportedBy(SwarmTask task) => Parse(task.Spec, ReportOf(task));
+    public static IEnumerable<(Mount Mount, Storage Storage)> ReportedBy(SwarmTask task) => Parse(task.Spec, ReportOf(task));
 
     /// <summary>Returns what the task's node has reported, or else what it is expected to.</summary>
-    internal static string KnownOf(SwarmTask task) => ReportOf(task) is [_, ..] reported ? reported : task.ExpectedStorage;
+    public static string KnownOf(SwarmTask task) => ReportOf(task) is [_, ..] reported ? reported : task.ExpectedStorage;
 
     /// <summary>An older node reports only the targets of its local paths.</summary>
     private static string ReportOf(SwarmTask task) =>

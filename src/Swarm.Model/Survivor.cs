@@ -14,5 +14,5 @@ public sealed record Survivor : VersionedRecord
     public long Recoveries { get; init; }
 
     /// <summary>Returns whether a node that has followed this number and knows these removals must refuse the recovery.</summary>
-    internal bool IsRemovedFor(long followed, IEnumerable<string> removed) => Recoveries > followed && removed.Contains(NodeId);
+    public bool IsRemovedFor(long followed, IEnumerable<string> removed) => Recoveries > followed && removed.Contains(NodeId);
 }

@@ -190,7 +190,7 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
 
     /// <summary>Whether the task owns what it writes. Older managers have said so with a label.</summary>
     [IgnoreMember]
-    internal bool KeepsData => IsSingle || (Slot == 1 && ServiceLabels.ContainsKey(ProjectLabels.KeepsVolumes));
+    public bool KeepsData => IsSingle || (Slot == 1 && ServiceLabels.ContainsKey(ProjectLabels.KeepsVolumes));
 
     [IgnoreMember]
     public string? UniqueName => null;

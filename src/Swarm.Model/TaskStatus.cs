@@ -52,14 +52,14 @@ public sealed record TaskStatus : VersionedRecord
 
     /// <summary>Whether the task runs, and has not failed its health check.</summary>
     [IgnoreMember]
-    internal bool IsUp => State == TaskState.Running && Obstacle != TaskObstacle.Unhealthy;
+    public bool IsUp => State == TaskState.Running && Obstacle != TaskObstacle.Unhealthy;
 
     /// <summary>The error with the output.</summary>
     [IgnoreMember]
     public string Cause => Output.Length > 0 ? $"{Error}: {Output}" : Error;
 
     /// <summary>Returns whether two tasks cannot run on one node because of their ports.</summary>
-    internal bool SharesHostPortWith(TaskStatus other) =>
+    public bool SharesHostPortWith(TaskStatus other) =>
         !HostPorts.IsDefaultOrEmpty
         && !other.HostPorts.IsDefaultOrEmpty
         && HostPorts.Any(port =>

@@ -1,14 +1,14 @@
 namespace Swarm.Model;
 
 /// <summary>Reads the options of the local driver, which describe a file system as mount(8) does.</summary>
-internal readonly record struct VolumeDevice(IReadOnlyDictionary<string, string> Options)
+public readonly record struct VolumeDevice(IReadOnlyDictionary<string, string> Options)
 {
     /// <summary>The path that the volume binds, or <c>null</c>. The kernel ignores the type of a bind mount.</summary>
-    internal string? BoundPath => Flags.Any(flag => flag is "bind" or "rbind") ? Options.GetValueOrDefault("device") : null;
+    public string? BoundPath => Flags.Any(flag => flag is "bind" or "rbind") ? Options.GetValueOrDefault("device") : null;
 
-    internal bool IsReadOnly => Flags.LastOrDefault(flag => flag is "ro" or "rw") == "ro";
+    public bool IsReadOnly => Flags.LastOrDefault(flag => flag is "ro" or "rw") == "ro";
 
-    internal MountPlace Place
+    public MountPlace Place
     {
         get
         {

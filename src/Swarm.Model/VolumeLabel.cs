@@ -5,15 +5,15 @@ public static class VolumeLabel
 {
     public const string Name = "swarm.volume";
 
-    internal const string Shared = "shared";
-    internal const string Disposable = "disposable";
+    public const string Shared = "shared";
+    public const string Disposable = "disposable";
 
     /// <summary>A label of a service with the targets of its disposable mounts. A bind mount has no labels of its own.</summary>
-    internal const string DisposableTargets = $"{Name}.{Disposable}";
+    public const string DisposableTargets = $"{Name}.{Disposable}";
 
     public static bool IsDisposable(IReadOnlyDictionary<string, string> labels) => labels.GetValueOrDefault(Name) == Disposable;
 
-    internal static bool IsDisposable(IReadOnlyDictionary<string, string> ofService, Mount mount) =>
+    public static bool IsDisposable(IReadOnlyDictionary<string, string> ofService, Mount mount) =>
         IsDisposable(ofService) || IsDisposable(mount.VolumeLabels) || TargetsIn(ofService).Contains(mount.Target.TrimEnd('/'));
 
     internal static bool IsShared(IReadOnlyDictionary<string, string> labels) => labels.GetValueOrDefault(Name) == Shared;
@@ -38,7 +38,7 @@ public static class VolumeLabel
     }
 
     /// <summary>Returns the labels of a service's mounts, and its own.</summary>
-    internal static IEnumerable<ImmutableSortedDictionary<string, string>> PlacesIn(ServiceSpec spec) =>
+    public static IEnumerable<ImmutableSortedDictionary<string, string>> PlacesIn(ServiceSpec spec) =>
         spec.Task.Container.Mounts.Select(mount => mount.VolumeLabels).Append(spec.Annotations.Labels);
 
     private static IEnumerable<string> TargetsIn(IReadOnlyDictionary<string, string> labels) =>

@@ -10,7 +10,7 @@ namespace Swarm.Rpc;
 /// Sends one line to each client of the port of a locked manager, which has no key for TLS. The line proves nothing, so it may only
 /// choose advice. Nothing is read and no connection is kept, so strangers need no guard. Calls fail in their handshake.
 /// </summary>
-internal sealed class LockNotice : IAsyncDisposable
+public sealed class LockNotice : IAsyncDisposable
 {
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2),
         PauseAfterFailure = TimeSpan.FromMilliseconds(10);
@@ -20,7 +20,7 @@ internal sealed class LockNotice : IAsyncDisposable
     private readonly Task _serving;
 
     /// <exception cref="SocketException">The address is in use or does not belong to this host.</exception>
-    internal LockNotice(IPEndPoint listen, string nodeId, TimeProvider time)
+    public LockNotice(IPEndPoint listen, string nodeId, TimeProvider time)
     {
         _listener = SocketTransportOptions.CreateDefaultBoundListenSocket(listen);
         _listener.Listen();
@@ -30,7 +30,7 @@ internal sealed class LockNotice : IAsyncDisposable
     internal EndPoint Endpoint => _listener.LocalEndPoint!;
 
     /// <summary>Returns whether this node says at that host:port that it is locked.</summary>
-    internal static async Task<bool> IsAtAsync(string address, string nodeId, CancellationToken cancellation)
+    public static async Task<bool> IsAtAsync(string address, string nodeId, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(AnswerTimeout);

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Swarm.Store;
 
 /// <summary>IDs grouped by a key, such as those of tasks by their service. Immutable, like the tables.</summary>
-internal sealed class IdsByKey
+public sealed class IdsByKey
 {
     internal static readonly IdsByKey Empty = new(ImmutableDictionary.Create<string, ImmutableSortedSet<string>>(StringComparer.Ordinal));
 

@@ -11,7 +11,7 @@ public sealed class MemoryStore(TimeProvider time) : IObjectStore
     private readonly ObjectTables _tables = new(time);
     private readonly Lock _commit = new();
 
-    internal MemoryStore(TimeProvider time, StoreView start)
+    public MemoryStore(TimeProvider time, StoreView start)
         : this(time)
     {
         _tables.Restore(start);

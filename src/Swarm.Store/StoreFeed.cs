@@ -4,22 +4,22 @@ namespace Swarm.Store;
 /// Follows a store for one reader, who gets every commit once and in order, or a <see cref="StoreGap"/> in place of some. The feed
 /// continues after a gap. Not thread-safe.
 /// </summary>
-internal sealed class StoreFeed : IDisposable
+public sealed class StoreFeed : IDisposable
 {
     private readonly IObjectStore _store;
     private StoreWatch _watch;
 
-    internal StoreFeed(IObjectStore store)
+    public StoreFeed(IObjectStore store)
     {
         (_store, _watch) = (store, store.Watch());
         View = _watch.Start;
     }
 
     /// <summary>The store after everything that has been read.</summary>
-    internal StoreView View { get; private set; }
+    public StoreView View { get; private set; }
 
     /// <summary>Passes on what has arrived. It returns after a gap, so that a reader who cannot keep up still gets to its work.</summary>
-    internal void Read(Action<StoreCommit> onCommit, Action<StoreGap> onGap)
+    public void Read(Action<StoreCommit> onCommit, Action<StoreGap> onGap)
     {
         while (_watch.TryRead() is { } commit)
         {
@@ -38,13 +38,13 @@ internal sealed class StoreFeed : IDisposable
     }
 
     /// <summary>Waits until there is something to read.</summary>
-    internal ValueTask WaitAsync(CancellationToken cancellation) => _watch.WaitAsync(cancellation);
+    public ValueTask WaitAsync(CancellationToken cancellation) => _watch.WaitAsync(cancellation);
 
     /// <summary>Reads until cancelled.</summary>
-    internal Task FollowAsync(Action<StoreCommit> onCommit, Action<StoreGap> onGap, CancellationToken cancellation) =>
+    public Task FollowAsync(Action<StoreCommit> onCommit, Action<StoreGap> onGap, CancellationToken cancellation) =>
         FollowUntilAsync(() => false, onCommit, onGap, cancellation);
 
-    internal async Task FollowUntilAsync(
+    public async Task FollowUntilAsync(
         Func<bool> isDone,
         Action<StoreCommit> onCommit,
         Action<StoreGap> onGap,
@@ -59,14 +59,14 @@ internal sealed class StoreFeed : IDisposable
     }
 
     /// <summary>Waits for a change, and skips to the newest view. A reader who needs only views loses nothing in a gap.</summary>
-    internal async ValueTask AdvanceAsync(CancellationToken cancellation)
+    public async ValueTask AdvanceAsync(CancellationToken cancellation)
     {
         await WaitAsync(cancellation);
         Read(onCommit: _ => { }, onGap: _ => { });
     }
 
     /// <inheritdoc cref="StoreWatch.AwaitDeliveries"/>
-    internal void AwaitDeliveries() => _watch.AwaitDeliveries();
+    public void AwaitDeliveries() => _watch.AwaitDeliveries();
 
     public void Dispose() => _watch.Dispose();
 }

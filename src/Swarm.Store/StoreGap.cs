@@ -5,13 +5,13 @@ namespace Swarm.Store;
 /// <summary>Stands for commits that a reader has missed, because it fell behind or a snapshot replaced the store.</summary>
 /// <param name="Before">The last view that the reader got.</param>
 /// <param name="View">The view from which it continues.</param>
-internal sealed record StoreGap(StoreView Before, StoreView View)
+public sealed record StoreGap(StoreView Before, StoreView View)
 {
     /// <summary>
     /// Returns what differs in a table, in the order of the last writes and with deletions at the end. A record that came and went
     /// within the gap is missing. A snapshot makes every record count as updated.
     /// </summary>
-    internal IEnumerable<StoreChange> ChangesOf<T>(Func<StoreView, Table<T>> tableOf)
+    public IEnumerable<StoreChange> ChangesOf<T>(Func<StoreView, Table<T>> tableOf)
         where T : class, IStoreObject
     {
         var (before, after) = (tableOf(Before), tableOf(View));

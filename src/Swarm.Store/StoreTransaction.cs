@@ -55,7 +55,7 @@ public sealed class StoreTransaction
     public const int MaxChanges = 512;
 
     /// <summary>Maximum size of one transaction in the log.</summary>
-    internal const int MaxBytes = 1536 << 10;
+    public const int MaxBytes = 1536 << 10;
 
     private readonly List<StoredChange> _changes = [];
 
@@ -65,7 +65,7 @@ public sealed class StoreTransaction
     /// The term in which a leader has decided on it, or <c>null</c> if it is valid in any. The next leader makes the same decision, and no
     /// version would keep both from creating the same task.
     /// </summary>
-    internal long? Term { get; init; }
+    public long? Term { get; init; }
 
     internal IReadOnlyList<StoredChange> Changes => _changes;
 

@@ -15,18 +15,18 @@ public sealed partial record StoreView
     internal StoreClock Clock { get; init; } = new(TimeProvider.System);
 
     /// <summary>The store's present time, for all that is compared with the times of records.</summary>
-    internal DateTimeOffset Now => Clock.Now is var now && now > Time ? now : Time;
+    public DateTimeOffset Now => Clock.Now is var now && now > Time ? now : Time;
 
     private ClockHistory? ClockHistory => ClockHistories.Find(ClockHistory.OnlyId);
 
     /// <summary>Converts a time of the store for display. No leader has recorded a later one yet, so this machine's clock tells.</summary>
-    internal DateTimeOffset TimeOfDay(DateTimeOffset storeTime) => storeTime + (storeTime > Time ? Clock.Offset : OffsetAt(storeTime));
+    public DateTimeOffset TimeOfDay(DateTimeOffset storeTime) => storeTime + (storeTime > Time ? Clock.Offset : OffsetAt(storeTime));
 
     /// <inheritdoc cref="TimeOfDay(DateTimeOffset)"/>
-    internal DateTimeOffset? TimeOfDay(DateTimeOffset? storeTime) => storeTime is { } known ? TimeOfDay(known) : null;
+    public DateTimeOffset? TimeOfDay(DateTimeOffset? storeTime) => storeTime is { } known ? TimeOfDay(known) : null;
 
     /// <summary>Returns the time that is displayed as this one.</summary>
-    internal DateTimeOffset StoreTimeOf(DateTimeOffset timeOfDay) =>
+    public DateTimeOffset StoreTimeOf(DateTimeOffset timeOfDay) =>
         timeOfDay - (ClockHistory?.Steps.LastOrDefault(step => timeOfDay - step.After > step.Offset)?.Offset ?? TimeSpan.Zero);
 
     /// <summary>Returns the time of the leader's next entry, and what that must record first if the leader's clock has jumped.</summary>

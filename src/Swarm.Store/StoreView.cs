@@ -26,7 +26,7 @@ public sealed partial record StoreView
     public Table<RegistryTag> RegistryTags { get; private init; } = Table<RegistryTag>.Empty;
     private Table<Alerting> Alertings { get; init; } = Table<Alerting>.Empty;
     private Table<ClockHistory> ClockHistories { get; init; } = Table<ClockHistory>.Empty;
-    internal Table<Deployment> Deployments { get; private init; } = Table<Deployment>.Empty;
+    public Table<Deployment> Deployments { get; private init; } = Table<Deployment>.Empty;
     private IdsByKey ByService { get; init; } = IdsByKey.Empty;
     private IdsByKey ByNode { get; init; } = IdsByKey.Empty;
 
@@ -38,14 +38,14 @@ public sealed partial record StoreView
     public Cluster? Cluster => Clusters.FirstOrDefault();
 
     /// <summary>Is <c>null</c> if alerts have no receiver.</summary>
-    internal Alerting? Alerting => Alertings.FirstOrDefault();
+    public Alerting? Alerting => Alertings.FirstOrDefault();
 
     /// <summary>The number of services, tasks and volumes that have been read from any view of this store.</summary>
     internal long Reads => new[] { Services.History, Tasks.History, Volumes.History }.Sum(history => history?.Family.Reads ?? 0);
 
     public IEnumerable<SwarmTask> TasksOfService(string serviceId) => ByService[serviceId].Select(id => Tasks.Find(id)!);
 
-    internal int CountTasksOfService(string serviceId) => ByService[serviceId].Count;
+    public int CountTasksOfService(string serviceId) => ByService[serviceId].Count;
 
     public IEnumerable<SwarmTask> TasksOnNode(string nodeId) => ByNode[nodeId].Select(id => Tasks.Find(id)!);
 

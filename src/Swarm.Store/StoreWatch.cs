@@ -105,4 +105,4 @@ public sealed class StoreWatch : IDisposable
     }
 }
 
-public sealed class WatchLaggedException() : Exception("the watch fell behind: start over with a new one");
+internal sealed class WatchLaggedException() : Exception("the watch fell behind: start over with a new one");

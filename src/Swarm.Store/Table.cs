@@ -49,11 +49,11 @@ public sealed class Table<T> : IReadOnlyCollection<T>
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
     /// <summary>Returns the records in an index. The first call reads the whole table, and later ones what has changed since.</summary>
-    internal IndexedRecords<T> In(TableIndex<T> index) =>
+    public IndexedRecords<T> In(TableIndex<T> index) =>
         ImmutableInterlocked.GetOrAdd(ref _indexes, index, static (key, table) => table.CatchUp(key), this);
 
     /// <summary>Returns the IDs of all records that may differ in another version of the table.</summary>
-    internal IEnumerable<string> ChangedSince(Table<T> other) =>
+    public IEnumerable<string> ChangedSince(Table<T> other) =>
         TableHistory.Between(other.History, History) ?? other._byId.Keys.Union(_byId.Keys);
 
     internal Table<T> Set(Row<T> row)

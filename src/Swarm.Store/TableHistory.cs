@@ -4,7 +4,7 @@ using Swarm.Model;
 namespace Swarm.Store;
 
 /// <summary>The IDs that were last written to a table, newest first. Versions of a table share the part that they have in common.</summary>
-internal sealed class TableHistory
+public sealed class TableHistory
 {
     /// <summary>The least number of writes that are remembered. At most twice as many are.</summary>
     internal static readonly int Length = Thresholds.Current.TableWrites;

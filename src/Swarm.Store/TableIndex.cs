@@ -9,13 +9,13 @@ namespace Swarm.Store;
 /// date, so it costs a commit nothing, and its errors cannot stop a replica.
 /// </summary>
 /// <param name="keysOf">Returns the keys of a record, from that record alone. One without keys is not in the index.</param>
-internal sealed class TableIndex<T>(Func<T, IEnumerable<string?>> keysOf)
+public sealed class TableIndex<T>(Func<T, IEnumerable<string?>> keysOf)
     where T : class, IStoreObject
 {
     /// <summary>Defines an index of the records that meet a condition.</summary>
-    internal static TableIndex<T> Where(Func<T, bool> isMember) => new(record => isMember(record) ? ["member"] : []);
+    public static TableIndex<T> Where(Func<T, bool> isMember) => new(record => isMember(record) ? ["member"] : []);
 
-    internal bool Includes(T record) => KeysOf(record).Length > 0;
+    public bool Includes(T record) => KeysOf(record).Length > 0;
 
     /// <param name="known">The state for any other version of the table, if there is one.</param>
     internal IndexState StateOf(Table<T> table, IndexState? known)
@@ -53,7 +53,7 @@ internal sealed class TableIndex<T>(Func<T, IEnumerable<string?>> keysOf)
 
 /// <summary>An index for one version of its table. It has only IDs, so one that is seldom read keeps no old records alive.</summary>
 /// <param name="Keys">The keys of each member, by its ID.</param>
-internal sealed record IndexState(TableHistory? History, ImmutableSortedDictionary<string, string[]> Keys, IdsByKey Ids)
+public sealed record IndexState(TableHistory? History, ImmutableSortedDictionary<string, string[]> Keys, IdsByKey Ids)
 {
     internal static readonly IndexState Empty = new(
         null,
@@ -63,21 +63,21 @@ internal sealed record IndexState(TableHistory? History, ImmutableSortedDictiona
 }
 
 /// <summary>The records of a table that are in an index, ordered by ID.</summary>
-internal sealed class IndexedRecords<T>(Table<T> table, IndexState state) : IReadOnlyCollection<T>
+public sealed class IndexedRecords<T>(Table<T> table, IndexState state) : IReadOnlyCollection<T>
     where T : class, IStoreObject
 {
     public int Count => state.Keys.Count;
 
-    internal IEnumerable<string> Keys => state.Ids.Keys;
+    public IEnumerable<string> Keys => state.Ids.Keys;
 
     /// <summary>If this is the same instance for two versions of the table, they have the same records in the index.</summary>
-    internal object Version => state.Keys;
+    public object Version => state.Keys;
 
-    internal IEnumerable<T> this[string key] => state.Ids[key].Select(id => table.Find(id)!);
+    public IEnumerable<T> this[string key] => state.Ids[key].Select(id => table.Find(id)!);
 
     public IEnumerator<T> GetEnumerator() => state.Keys.Keys.Select(id => table.Find(id)!).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    internal int CountOf(string key) => state.Ids[key].Count;
+    public int CountOf(string key) => state.Ids[key].Count;
 }

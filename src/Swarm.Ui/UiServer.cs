@@ -55,7 +55,7 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
     public AuditTrail Audit { get; init; } = AuditTrail.None;
 
     /// <summary>Carries out the actions on services. Without it, the page has no actions.</summary>
-    internal ServiceControl? Services { get; init; }
+    public ServiceControl? Services { get; init; }
 
     public async Task RunAsync(CancellationToken cancellation)
     {

@@ -28,7 +28,7 @@ namespace Swarm;
 /// <summary>
 /// Runs the command line of `swarm`: docker's commands, the daemon, and the commands that docker does not have.
 /// </summary>
-public static class SwarmCommandLine
+internal static class SwarmCommandLine
 {
     /// <summary>Time that a command has to clean up after Ctrl-C, for example to remove a lab that was starting.</summary>
     private static readonly TimeSpan CleanUpTime = TimeSpan.FromMinutes(2);

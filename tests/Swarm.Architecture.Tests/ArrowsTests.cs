@@ -1,5 +1,7 @@
+using System.Reflection;
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Swarm.Architecture.Tests;
@@ -8,7 +10,7 @@ namespace Swarm.Architecture.Tests;
 public sealed class ArrowsTests
 {
     private static readonly string[] Client = ["Swarm.Contracts", "Swarm.Client"];
-    private static readonly string[] Engine = ["Swarm.Images", "Swarm.Builder", "Swarm.Engine"];
+    private static readonly string[] Engine = ["Swarm.Images", "Swarm.Engine"];
 
     private static readonly Dictionary<string, string[]> Allowed = new()
     {
@@ -25,7 +27,7 @@ public sealed class ArrowsTests
         ["Swarm.Registry"] = ["Swarm.Linux"],
         ["Swarm.Images"] = ["Swarm.Contracts", "Swarm.Model", "Swarm.Linux", "Swarm.Registry"],
         ["Swarm.Builder"] = ["Swarm.Contracts", "Swarm.Model", "Swarm.Linux", "Swarm.Registry", "Swarm.Images"],
-        ["Swarm.Engine"] = ["Swarm.Contracts", "Swarm.Model", "Swarm.Linux", "Swarm.Registry", "Swarm.Images", "Swarm.Builder"],
+        ["Swarm.Engine"] = ["Swarm.Contracts", "Swarm.Model", "Swarm.Linux", "Swarm.Registry", "Swarm.Images"],
         ["Swarm.RegistryServer"] =
         [
             "Swarm.Model",
@@ -39,11 +41,31 @@ public sealed class ArrowsTests
             "Swarm.Contracts",
         ],
         ["Swarm.Networking"] = ["Swarm.Model", "Swarm.Linux", "Swarm.Security"],
-        ["Swarm.Api"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Store", "Swarm.Security", "Swarm.Manager", .. Engine],
+        ["Swarm.Api"] =
+        [
+            .. Client,
+            "Swarm.Model",
+            "Swarm.Linux",
+            "Swarm.Store",
+            "Swarm.Security",
+            "Swarm.Manager",
+            .. Engine,
+            "Swarm.Builder",
+        ],
         ["Swarm.Ui"] = [.. Client, "Swarm.Model", "Swarm.Store", "Swarm.Security", "Swarm.Rpc", "Swarm.Manager", "Swarm.Api"],
-        ["Swarm.BuildKit"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Registry", .. Engine, "Swarm.Api"],
+        ["Swarm.BuildKit"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Registry", .. Engine, "Swarm.Builder", "Swarm.Api"],
         ["Swarm.Compose"] = [.. Client, "Swarm.Model", "Swarm.Linux", .. Engine],
-        ["Swarm.Cli"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Registry", .. Engine, "Swarm.BuildKit", "Swarm.Compose"],
+        ["Swarm.Cli"] =
+        [
+            .. Client,
+            "Swarm.Model",
+            "Swarm.Linux",
+            "Swarm.Registry",
+            .. Engine,
+            "Swarm.Builder",
+            "Swarm.BuildKit",
+            "Swarm.Compose",
+        ],
         ["Swarm.Daemon"] =
         [
             .. Client,
@@ -61,6 +83,7 @@ public sealed class ArrowsTests
             "Swarm.Networking",
             "Swarm.Api",
             "Swarm.Ui",
+            "Swarm.Builder",
             "Swarm.BuildKit",
             "Swarm.Compose",
         ],
@@ -76,6 +99,17 @@ public sealed class ArrowsTests
     [MemberData(nameof(Projects))]
     public void Project_uses_only_the_projects_below_it(string project) =>
         Assert.Empty(References(project).Where(name => name.StartsWith("Swarm.", StringComparison.Ordinal)).Except(Allowed[project]));
+
+    [Theory]
+    [MemberData(nameof(Projects))]
+    public void Project_shows_its_internals_only_to_tests(string project) =>
+        Assert.Empty(
+            Assembly
+                .Load(project)
+                .GetCustomAttributes<InternalsVisibleToAttribute>()
+                .Select(friend => friend.AssemblyName)
+                .Where(name => !Directory.Exists(Path.Combine(Repository.Root, "tests", name)))
+        );
 
     [Fact]
     public void Only_the_store_uses_DotNext() =>

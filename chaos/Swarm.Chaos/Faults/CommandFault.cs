@@ -35,7 +35,7 @@ internal sealed class CommandFault : IFault
 }
 
 /// <summary>Runs the commands in the containers of the target.</summary>
-internal sealed class TaskCommandFault : TaskFault
+public sealed class TaskCommandFault : TaskFault
 {
     /// <summary>The exit status of a command that has ended its own container: 128 plus SIGKILL.</summary>
     private const int Killed = 137;

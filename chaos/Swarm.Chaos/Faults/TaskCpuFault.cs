@@ -5,7 +5,7 @@ using Swarm.Lab.Processes;
 namespace Swarm.Chaos.Faults;
 
 /// <summary>Leaves the container only a share of one processor, as on a crowded machine.</summary>
-internal sealed class TaskCpuFault : TaskFault
+public sealed class TaskCpuFault : TaskFault
 {
     private const int DefaultPercent = 10;
     private const int Period = 100_000; // microseconds, the kernel's default

@@ -5,7 +5,7 @@ namespace Swarm.Chaos.Faults;
 
 /// <summary>Ends the container. The cluster replaces the task, but if the fault has a duration, only after that.</summary>
 /// <param name="request">The request to the container's engine.</param>
-internal sealed class TaskEndFault(string kind, string request, string result) : TaskFault
+public sealed class TaskEndFault(string kind, string request, string result) : TaskFault
 {
     public override string Kind => kind;
 

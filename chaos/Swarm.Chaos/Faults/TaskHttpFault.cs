@@ -4,7 +4,7 @@ using Swarm.Lab.Containers;
 namespace Swarm.Chaos.Faults;
 
 /// <summary>Gives plain HTTP requests to the container a chosen status, or a response that ends early.</summary>
-internal sealed class TaskHttpFault : TaskFault
+public sealed class TaskHttpFault : TaskFault
 {
     public const string Name = "http";
 

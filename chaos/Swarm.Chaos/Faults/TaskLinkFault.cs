@@ -6,7 +6,7 @@ using Swarm.Lab.Network;
 namespace Swarm.Chaos.Faults;
 
 /// <summary>Degrades the packets that the container sends, to one service or to everyone.</summary>
-internal sealed class TaskLinkFault(string kind, FaultOptions option, Func<FaultSpec, LinkQuality> quality) : TaskFault
+public sealed class TaskLinkFault(string kind, FaultOptions option, Func<FaultSpec, LinkQuality> quality) : TaskFault
 {
     public static IReadOnlyList<TaskLinkFault> All { get; } =
     [

@@ -5,7 +5,7 @@ using Swarm.Lab.Processes;
 namespace Swarm.Chaos.Faults;
 
 /// <summary>Limits the container's memory. The kernel takes back caches, and kills a process that needs more.</summary>
-internal sealed class TaskMemoryFault : TaskFault
+public sealed class TaskMemoryFault : TaskFault
 {
     /// <summary>The kernel frees only what is needed, so a container that has met its limit stays above this share of it.</summary>
     private const double Full = 0.9;

@@ -4,7 +4,7 @@ using Swarm.Lab.Processes;
 namespace Swarm.Chaos.Faults;
 
 /// <summary>Freezes the container's processes. They accept connections and answer nothing.</summary>
-internal sealed class TaskPauseFault : TaskFault
+public sealed class TaskPauseFault : TaskFault
 {
     public override string Kind => "pause";
 

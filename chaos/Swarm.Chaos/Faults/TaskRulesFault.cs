@@ -4,7 +4,7 @@ using Swarm.Lab.Containers;
 namespace Swarm.Chaos.Faults;
 
 /// <summary>Adds firewall rules to the container's own network.</summary>
-internal sealed class TaskRulesFault(
+public sealed class TaskRulesFault(
     string kind,
     FaultOptions options,
     Func<FaultSpec, string> describe,

@@ -18,7 +18,7 @@ namespace Swarm.Chaos.Live;
 public sealed record LiveOptions(IReadOnlyList<EngineClient> Engines, int AtOnce, string Path, Action<string> Say)
 {
     /// <summary>The command with all its flags, or <c>null</c>.</summary>
-    internal RepeatCommand? Repeat { get; init; }
+    public RepeatCommand? Repeat { get; init; }
 }
 
 /// <summary>

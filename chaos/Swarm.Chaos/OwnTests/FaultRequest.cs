@@ -12,7 +12,7 @@ namespace Swarm.Chaos.OwnTests;
 /// <summary>A fault in the words of `swarm chaos fault`.</summary>
 /// <param name="Keys">The further keys of the fault, as in a scenario.</param>
 /// <param name="Length">The time after which it ends by itself, or <c>null</c>.</param>
-internal sealed record FaultRequest(string Kind, string Target, IReadOnlyDictionary<string, string> Keys, TimeSpan? Length)
+public sealed record FaultRequest(string Kind, string Target, IReadOnlyDictionary<string, string> Keys, TimeSpan? Length)
 {
     private const string For = "for";
     private static readonly string[] OnlyInScenarios =

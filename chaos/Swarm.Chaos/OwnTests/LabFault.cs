@@ -41,10 +41,10 @@ public sealed class LabFault : IAsyncDisposable
     public string? Untouched { get; private set; }
 
     /// <summary>Whether the kind has no effect once it has ended, unlike a kill or an update.</summary>
-    internal bool Lasts { get; private set; }
+    public bool Lasts { get; private set; }
 
     /// <summary>Completes when the fault has ended, and the tasks run again.</summary>
-    internal Task Held { get; }
+    public Task Held { get; }
 
     /// <summary>Applies a fault as `swarm chaos fault` does, and returns when it is in effect.</summary>
     /// <param name="target">A service, or a target such as "task of db" or "node of db".</param>
@@ -61,7 +61,7 @@ public sealed class LabFault : IAsyncDisposable
         await Held;
     }
 
-    internal static async Task<LabFault> StartAsync(LabApi lab, FaultRequest request)
+    public static async Task<LabFault> StartAsync(LabApi lab, FaultRequest request)
     {
         var fault = new LabFault(lab, request);
         await await Task.WhenAny(fault._began.Task, fault.Held);

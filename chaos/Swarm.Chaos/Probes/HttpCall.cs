@@ -54,7 +54,7 @@ internal sealed class HttpCall(Connect connect) : IDisposable
 }
 
 /// <summary>The parts of a request beside its address.</summary>
-internal sealed record HttpOptions(string Method, string? Body, IReadOnlyDictionary<string, string> Headers)
+public sealed record HttpOptions(string Method, string? Body, IReadOnlyDictionary<string, string> Headers)
 {
     public static readonly HttpOptions Get = new("GET", null, new Dictionary<string, string>());
 }

@@ -6,7 +6,7 @@ namespace Swarm.Chaos.Reports;
 /// <summary>Writes the command that repeats a run, so that it can be pasted into a shell.</summary>
 /// <param name="Before">The words between `swarm chaos` and the seed.</param>
 /// <param name="After">The words after the seed.</param>
-internal sealed record RepeatCommand(IReadOnlyList<string> Before, IReadOnlyList<string> After)
+public sealed record RepeatCommand(IReadOnlyList<string> Before, IReadOnlyList<string> After)
 {
     /// <summary>A fault that breaks an application every second time holds this often in a row in 3 of 100 tries.</summary>
     private const int RepeatsOfOneFault = 5;

@@ -5,7 +5,7 @@ namespace Swarm.Chaos.Reports;
 /// <summary>Writes the files of a report: the verdicts in three formats, every operation, and the application's logs.</summary>
 public static class ReportFiles
 {
-    internal const string ApplicationLog = "application.log",
+    public const string ApplicationLog = "application.log",
         Logs = "logs",
         Run = "run",
         Page = "report.html";
@@ -35,7 +35,7 @@ public static class ReportFiles
     }
 
     /// <summary>Replaces the report of an earlier run, and removes its logs.</summary>
-    internal static void Replace(string folder, RunReport report)
+    public static void Replace(string folder, RunReport report)
     {
         foreach (var log in LogsIn(folder))
         {
@@ -46,7 +46,7 @@ public static class ReportFiles
     }
 
     /// <summary>Moves a report into the place of another. What else the two folders have is the user's, and stays.</summary>
-    internal static void Move(string source, string target)
+    public static void Move(string source, string target)
     {
         foreach (var file in FilesIn(target))
         {

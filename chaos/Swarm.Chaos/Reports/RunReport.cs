@@ -7,7 +7,7 @@ namespace Swarm.Chaos.Reports;
 /// <summary>The result of a run. Times are relative to the moment at which the first fault could happen.</summary>
 public sealed record RunReport
 {
-    internal const string Interruption = "it was interrupted";
+    public const string Interruption = "it was interrupted";
     private const string Completed = "the run was completed";
 
     internal static Finding Interrupted => Finding.Unknown(Completed, Interruption);
@@ -66,7 +66,7 @@ public sealed record RunReport
 
     /// <summary>Returns the report of a run that has no verdict.</summary>
     /// <param name="path">The scenario's file.</param>
-    internal static RunReport Unfinished(string scenario, long seed, string path, string reason, DateTimeOffset start)
+    public static RunReport Unfinished(string scenario, long seed, string path, string reason, DateTimeOffset start)
     {
         var lines = reason.Split('\n', StringSplitOptions.TrimEntries);
         return new RunReport

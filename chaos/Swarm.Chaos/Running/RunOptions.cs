@@ -49,15 +49,15 @@ public sealed record RunOptions
     public string? Folder { get; init; }
 
     /// <summary>The command that repeats the run. <c>null</c> if that runs <see cref="ScenarioPath"/>.</summary>
-    internal RepeatCommand? Repeat { get; init; }
+    public RepeatCommand? Repeat { get; init; }
 
     /// <summary>Receives what a run has seen when it is cancelled.</summary>
-    internal Action<RunReport>? Interrupted { get; init; }
+    public Action<RunReport>? Interrupted { get; init; }
 
-    internal string? OwnLab { get; init; }
+    public string? OwnLab { get; init; }
 
     /// <summary>The program that removes the lab if this process is killed. <c>null</c> for <see cref="Binary"/>.</summary>
-    internal string? Sweeper { get; init; }
+    public string? Sweeper { get; init; }
 
     internal string NewLabName()
     {

@@ -39,10 +39,10 @@ public sealed record Scenario
     internal TimeSpan Steady { get; init; } = DefaultSteady;
 
     /// <summary>Indicates that no fault follows the first violation.</summary>
-    internal bool FailsFast { get; init; }
+    public bool FailsFast { get; init; }
 
     /// <summary>The number of the only fault that happens, or <c>null</c> for all.</summary>
-    internal int? Only { get; init; }
+    public int? Only { get; init; }
 }
 
 /// <param name="DiskBytes">The size of each node's disk. <c>null</c> if the nodes share the disk of this machine.</param>

@@ -4,5 +4,5 @@ namespace Swarm.Chaos.Scenarios;
 public sealed class ScenarioException(string message, Exception? inner = null) : Exception(message, inner)
 {
     /// <summary>The name and the seed of the scenario, if the file could be read that far.</summary>
-    internal (string Name, long Seed)? Scenario { get; init; }
+    public (string Name, long Seed)? Scenario { get; init; }
 }

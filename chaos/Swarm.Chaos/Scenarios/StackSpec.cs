@@ -30,18 +30,18 @@ public sealed record StackSpec
     /// <summary>Commands that prepare the application once its tasks run.</summary>
     public IReadOnlyList<CommandSpec> Setup { get; init; } = [];
 
-    internal IReadOnlyList<StoreSpec> Stores { get; init; } = [];
+    public IReadOnlyList<StoreSpec> Stores { get; init; } = [];
 
-    internal TestSpec? Tests { get; init; }
+    public TestSpec? Tests { get; init; }
 
     /// <summary>The services that are meant to crash and restart when another one fails.</summary>
-    internal IReadOnlyList<string> MayExit { get; init; } = [];
+    public IReadOnlyList<string> MayExit { get; init; } = [];
 
     /// <summary>What the scenario itself says that it does not test.</summary>
     internal IReadOnlyList<string> LeftOut { get; init; } = [];
 
     /// <summary>Indicates generated probes and workloads. Those that fail without a fault are dropped.</summary>
-    internal bool IsGuessed { get; init; }
+    public bool IsGuessed { get; init; }
 
     /// <summary>The time that the application may take to become healthy before the first fault.</summary>
     public required TimeSpan Start { get; init; }
@@ -50,7 +50,7 @@ public sealed record StackSpec
 /// <summary>A team's own tests, which run on this machine.</summary>
 /// <param name="CountsDuring">Whether they must also pass during a fault.</param>
 /// <param name="Grace">How long they may still fail after a recovery. <c>null</c> if the user has not said so.</param>
-internal sealed record TestSpec(CommandSpec Command, bool CountsDuring, TimeSpan? Grace)
+public sealed record TestSpec(CommandSpec Command, bool CountsDuring, TimeSpan? Grace)
 {
     /// <summary>When their failure after a recovery is final, unless the grace is longer. <c>null</c> for `converge`.</summary>
     public TimeSpan? Patience { get; init; }

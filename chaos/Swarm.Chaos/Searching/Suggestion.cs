@@ -41,7 +41,7 @@ public static partial class Suggestion
     ) => Write(project, new SuggestionOptions(name, files, images, canCutPower));
 
     /// <exception cref="ComposeException">The project is invalid.</exception>
-    internal static string Write(ComposeProject project, SuggestionOptions options)
+    public static string Write(ComposeProject project, SuggestionOptions options)
     {
         var stack = StackConversion.ConvertWithBuilds(project);
         var parts = StackPart.Of(project, stack, options.Images);
@@ -208,7 +208,7 @@ public static partial class Suggestion
 /// <param name="Files">The compose files, as the scenario names them.</param>
 /// <param name="Images">What is known about the images, by their names.</param>
 /// <param name="CanCutPower">Whether the scenario may need root.</param>
-internal sealed record SuggestionOptions(
+public sealed record SuggestionOptions(
     string Name,
     IReadOnlyList<string> Files,
     IReadOnlyDictionary<string, ImageFacts> Images,

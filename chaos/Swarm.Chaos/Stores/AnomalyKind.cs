@@ -6,7 +6,7 @@ namespace Swarm.Chaos.Stores;
 /// <summary>The operations of a history that are wrong in one way.</summary>
 /// <param name="Word">Marks them in the history, such as "lost".</param>
 /// <param name="Advice">Follows their proof.</param>
-internal sealed record AnomalyKind(IReadOnlyList<Operation> Operations, string Word, string Summary, string? Advice = null)
+public sealed record AnomalyKind(IReadOnlyList<Operation> Operations, string Word, string Summary, string? Advice = null)
 {
     private const int Shown = 2;
 

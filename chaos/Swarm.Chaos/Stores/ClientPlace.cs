@@ -4,7 +4,7 @@ using Swarm.Chaos.Stacks;
 namespace Swarm.Chaos.Stores;
 
 /// <summary>Where a client connects from.</summary>
-internal interface IClientPlace : IDisposable
+public interface IClientPlace : IDisposable
 {
     /// <summary>The name of its member, such as "db.1". Empty if it has none.</summary>
     string Member { get; }

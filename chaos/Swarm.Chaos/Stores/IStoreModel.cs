@@ -4,7 +4,7 @@ using Swarm.Chaos.Histories;
 namespace Swarm.Chaos.Stores;
 
 /// <summary>A kind of workload: what its clients do, and what a correct store answers. It has no state.</summary>
-internal interface IStoreModel
+public interface IStoreModel
 {
     /// <summary>The requests that read everything.</summary>
     IReadOnlyList<StoreRequest> Reads { get; }
@@ -31,7 +31,7 @@ internal interface IStoreModel
 }
 
 /// <param name="Anomalies">The operations that prove a violation, each with a word such as "lost".</param>
-internal sealed record Judgement(Finding Finding, IReadOnlyDictionary<Operation, string> Anomalies)
+public sealed record Judgement(Finding Finding, IReadOnlyDictionary<Operation, string> Anomalies)
 {
     /// <summary>What is certain as long as a member or a queue may still catch up. <c>null</c> if the finding is final.</summary>
     public Judgement? Meanwhile { get; init; }

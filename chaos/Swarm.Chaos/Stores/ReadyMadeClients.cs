@@ -30,7 +30,7 @@ public static class ReadyMadeClients
     /// <summary>Whether a program understands <see cref="StoreRequest.Enter"/>.</summary>
     internal static bool CanMove(CommandSpec? program) => program?.Arguments is [Python, _, _, var source, _] && source == Source(Runner);
 
-    internal static bool IsSupported(StoreSpec workload) =>
+    public static bool IsSupported(StoreSpec workload) =>
         workload.Program?.Arguments[0] != Python
         || (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(folder => File.Exists(Path.Combine(folder, Python)));
 

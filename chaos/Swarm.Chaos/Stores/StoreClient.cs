@@ -4,7 +4,7 @@ using Swarm.Chaos.Histories;
 namespace Swarm.Chaos.Stores;
 
 /// <summary>Performs one operation at a time, within a time limit, and records it. Not thread-safe.</summary>
-internal sealed class StoreClient(
+public sealed class StoreClient(
     StoreSpec spec,
     int number,
     IClientPlace place,

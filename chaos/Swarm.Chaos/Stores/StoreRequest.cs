@@ -4,7 +4,7 @@ namespace Swarm.Chaos.Stores;
 
 /// <summary>An operation that a client is asked to perform.</summary>
 /// <param name="Old">The value that a compare-and-set expects.</param>
-internal sealed record StoreRequest(string Verb, string Key = "", string? Value = null, string? Old = null)
+public sealed record StoreRequest(string Verb, string Key = "", string? Value = null, string? Old = null)
 {
     public const string Setup = "setup",
         Add = "add",
@@ -75,10 +75,10 @@ internal sealed record StoreRequest(string Verb, string Key = "", string? Value 
 }
 
 /// <param name="Text">What was read, or why the operation was not acknowledged.</param>
-internal sealed record StoreAnswer(Outcome Outcome, string Text);
+public sealed record StoreAnswer(Outcome Outcome, string Text);
 
 /// <summary>Performs one operation at a time. An exception leaves its outcome unknown, and ends the use of the connection.</summary>
-internal interface IStoreConnection : IDisposable
+public interface IStoreConnection : IDisposable
 {
     Task<StoreAnswer> AskAsync(StoreRequest request, CancellationToken cancellation);
 }

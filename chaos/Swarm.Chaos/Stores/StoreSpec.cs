@@ -3,7 +3,7 @@ using Swarm.Chaos.Probes;
 namespace Swarm.Chaos.Stores;
 
 /// <summary>A workload for a store of the application.</summary>
-internal sealed record StoreSpec
+public sealed record StoreSpec
 {
     /// <summary>The name in reports, such as "set in db".</summary>
     public required string Name { get; init; }
@@ -49,7 +49,7 @@ internal sealed record StoreSpec
 /// <summary>The command or the HTTP request of one operation. Its texts contain the placeholders of <see cref="StoreRequest"/>.</summary>
 /// <param name="Expect">A text without which the answer is no success.</param>
 /// <param name="Refused">A text that says that the operation had no effect.</param>
-internal sealed record CallSpec(CommandSpec? Command, string? Http, HttpOptions Request, string? Expect, string? Refused)
+public sealed record CallSpec(CommandSpec? Command, string? Http, HttpOptions Request, string? Expect, string? Refused)
 {
     public bool Uses(string placeholder) =>
         (Command?.Arguments ?? [Http!, Request.Body ?? "", .. Request.Headers.Values]).Any(text =>

@@ -4,13 +4,7 @@ namespace Swarm.Chaos.Stores;
 
 /// <summary>One attempt to use a store before the faults. Without it, a mistake in the operations would look like a violation.</summary>
 /// <param name="Earlier">The operations of the attempts before.</param>
-internal sealed record StoreTrial(
-    StoreSpec Spec,
-    StoreClient Client,
-    StoreValues Values,
-    IReadOnlyList<Operation> Earlier,
-    TimeProvider Time
-)
+public sealed record StoreTrial(StoreSpec Spec, StoreClient Client, StoreValues Values, IReadOnlyList<Operation> Earlier, TimeProvider Time)
 {
     public static string? Problem(Operation operation) =>
         operation switch

@@ -8,7 +8,7 @@ namespace Swarm.Chaos.Stores;
 /// they can be found among the IDs, dates and counts of an answer in any format. Thread-safe.
 /// </summary>
 /// <param name="workloads">The number of workloads, which may share a list.</param>
-internal sealed partial class StoreValues(int workload, int workloads = 1)
+public sealed partial class StoreValues(int workload, int workloads = 1)
 {
     public const int MaxWorkloads = 10;
     public const int PerWorkload = 1_000_000;

@@ -8,7 +8,7 @@ namespace Swarm.Chaos.Yaml;
 /// Parses scenario values such as <c>1.5s</c>, <c>200ms</c>, <c>1s..3s</c>, <c>64MiB</c> and <c>0.25</c>. Each method
 /// returns <c>null</c> for invalid input. Durations and sizes are written as in compose files.
 /// </summary>
-internal static class Units
+public static class Units
 {
     public const string ADuration = "a duration such as 200ms, 1.5s or 1m30s";
     public const string APositive = "a duration above 0s, such as 200ms";

@@ -14,7 +14,7 @@ namespace Swarm.Api.Containers;
 /// <summary>
 /// The /containers endpoints for the container lifecycle. <see cref="ContainerStreamEndpoints"/> has the streams.
 /// </summary>
-public static class ContainerEndpoints
+internal static class ContainerEndpoints
 {
     /// <summary>Maximum length of a body that counts as empty, in bytes: "null" plus whitespace.</summary>
     private const int MaxEmptyBody = 7;

@@ -10,7 +10,7 @@ using Swarm.Images;
 namespace Swarm.Api.Containers;
 
 /// <summary>/containers/{id}/resize and /containers/{id}/logs.</summary>
-public static class ContainerStreamEndpoints
+internal static class ContainerStreamEndpoints
 {
     private const int MaxBatch = 256 * 1024;
 

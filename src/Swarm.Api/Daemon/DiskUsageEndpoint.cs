@@ -18,7 +18,7 @@ public static class DiskUsageEndpoint
     public static void Map(IEndpointRouteBuilder routes, ContainerEngine engine, ImageStore images) =>
         Map(routes, engine, images, cache: null, registrySize: () => 0);
 
-    internal static void Map(
+    public static void Map(
         IEndpointRouteBuilder routes,
         ContainerEngine engine,
         ImageStore images,

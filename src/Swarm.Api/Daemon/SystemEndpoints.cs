@@ -8,7 +8,7 @@ using Swarm.Engine.Runtime;
 namespace Swarm.Api.Daemon;
 
 /// <summary>/_ping, /version and /info. <see cref="DiskUsageEndpoint"/> has /system/df.</summary>
-public static class SystemEndpoints
+internal static class SystemEndpoints
 {
     private static readonly string[] GetOrHead = [HttpMethods.Get, HttpMethods.Head];
 

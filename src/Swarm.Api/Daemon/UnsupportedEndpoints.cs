@@ -10,7 +10,7 @@ namespace Swarm.Api.Daemon;
 /// Operations of the Engine API that are not supported. They return 501 and a message, because 404 would suggest a wrong
 /// path. An endpoint that another project maps to the same path takes precedence.
 /// </summary>
-public static class UnsupportedEndpoints
+internal static class UnsupportedEndpoints
 {
     private const int AfterAllOthers = int.MaxValue;
     private const string Json = "/json";

@@ -10,7 +10,7 @@ using Swarm.Images.Events;
 namespace Swarm.Api.Events;
 
 /// <summary>GET /events: recorded events since a given time, followed by live events.</summary>
-public static class EventEndpoints
+internal static class EventEndpoints
 {
     private static readonly string[] Objects =
     [

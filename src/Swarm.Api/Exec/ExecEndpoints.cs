@@ -11,7 +11,7 @@ using Swarm.Images;
 namespace Swarm.Api.Exec;
 
 /// <summary>/containers/{id}/exec and /exec.</summary>
-public static class ExecEndpoints
+internal static class ExecEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes, ContainerEngine engine, ExecEngine execs) =>
         Map(routes, engine, execs, time: null);

@@ -22,7 +22,7 @@ public sealed record ApiServerOptions
     public IReadOnlyList<Socket> PassedSockets { get; init; } = [];
 
     /// <summary>The one of <see cref="PassedSockets"/> whose clients may only read.</summary>
-    internal Socket? ReaderSocket { get; init; }
+    public Socket? ReaderSocket { get; init; }
 
     public IReadOnlyList<IPEndPoint> TcpEndpoints { get; init; } = [];
 

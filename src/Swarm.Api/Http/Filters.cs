@@ -9,7 +9,7 @@ namespace Swarm.Api.Http;
 /// <summary>
 /// The `filters` parameter: a set of values for each key. An object matches if, for every key, it matches any of the values.
 /// </summary>
-public sealed class Filters
+internal sealed class Filters
 {
     private readonly Dictionary<string, HashSet<string>> _values = new(StringComparer.Ordinal);
 

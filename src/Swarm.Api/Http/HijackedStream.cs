@@ -4,7 +4,7 @@ using System.IO.Pipelines;
 namespace Swarm.Api.Http;
 
 /// <summary>The raw connection. It supports one reader and one writer at a time.</summary>
-internal sealed class HijackedStream(IDuplexPipe transport) : ConnectionStream
+public sealed class HijackedStream(IDuplexPipe transport) : ConnectionStream
 {
     /// <summary>Never disposed, because a pending write may cancel it after the stream has been disposed.</summary>
     private readonly CancellationTokenSource _closed = new();

@@ -8,7 +8,7 @@ using Swarm.Images;
 namespace Swarm.Api.Http;
 
 /// <summary>Reads JSON request bodies and reports errors like Docker.</summary>
-public static class JsonBody
+internal static class JsonBody
 {
     /// <summary>Maximum size of a body in bytes. Docker has no limit, but real requests are much smaller.</summary>
     public const int MaxLength = 16 << 20;

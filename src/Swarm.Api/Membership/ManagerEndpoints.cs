@@ -12,7 +12,7 @@ namespace Swarm.Api.Membership;
 /// Extensions of Docker's API. POST /swarm/leader?node=ID transfers the leadership and returns the new leader's id. POST
 /// /swarm/peers?addr=HOST:PORT gives this node the current address of a manager. GET /swarm/recovery asks the other managers.
 /// </summary>
-public static class ManagerEndpoints
+internal static class ManagerEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes, INodeLifecycle node, ManagerAccess access)
     {

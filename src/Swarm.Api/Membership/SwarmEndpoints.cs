@@ -12,7 +12,7 @@ using Swarm.Store;
 namespace Swarm.Api.Membership;
 
 /// <summary>The /swarm endpoints: this node's membership, and the settings of the cluster.</summary>
-public static class SwarmEndpoints
+internal static class SwarmEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes, INodeLifecycle node, ManagerAccess access)
     {

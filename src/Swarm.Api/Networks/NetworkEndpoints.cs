@@ -11,7 +11,7 @@ using Swarm.Store;
 namespace Swarm.Api.Networks;
 
 /// <summary>The /networks endpoints.</summary>
-public static class NetworkEndpoints
+internal static class NetworkEndpoints
 {
     private const string ClusterScope = "swarm";
 

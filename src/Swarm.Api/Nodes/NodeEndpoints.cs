@@ -12,7 +12,7 @@ using Swarm.Manager.Operations.Load;
 namespace Swarm.Api.Nodes;
 
 /// <summary>The /nodes endpoints.</summary>
-public static class NodeEndpoints
+internal static class NodeEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes, ManagerAccess access)
     {

@@ -38,7 +38,7 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
     }
 
     /// <summary>Returns the rows of one service and its tasks alone. There are none if it was removed.</summary>
-    internal Wire.ClusterOverview WriteOne(string serviceId)
+    public Wire.ClusterOverview WriteOne(string serviceId)
     {
         var hasLeader = leadership.LeaderId is not null;
         if (view.Services.Find(serviceId) is not { PendingDelete: false } service)

@@ -15,7 +15,7 @@ using static Swarm.Api.Wire.WireValues;
 namespace Swarm.Api.Secrets;
 
 /// <summary>The /secrets and /configs endpoints. They never return the value of a secret.</summary>
-public static class SecretEndpoints
+internal static class SecretEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes, ManagerAccess access)
     {

@@ -14,7 +14,7 @@ using Swarm.Manager.Migrations;
 namespace Swarm.Api.Services;
 
 /// <summary>The history of a service, the return to one of its revisions, and the promotion of canaries. Docker's API lacks them.</summary>
-internal static class RevisionEndpoints
+public static class RevisionEndpoints
 {
     internal static void Map(IEndpointRouteBuilder routes, ManagerAccess access)
     {
@@ -25,7 +25,7 @@ internal static class RevisionEndpoints
     }
 
     /// <summary>Returns the revisions, oldest first.</summary>
-    internal static IReadOnlyList<ServiceRevision> HistoryOf(Store.StoreView view, Model.Service service)
+    public static IReadOnlyList<ServiceRevision> HistoryOf(Store.StoreView view, Model.Service service)
     {
         service = OlderServices.Adopted(service);
         var history = service.History;

@@ -18,7 +18,7 @@ using Swarm.Manager.Features.Volumes.Moves;
 namespace Swarm.Api.Services;
 
 /// <summary>The /services endpoints.</summary>
-public static class ServiceEndpoints
+internal static class ServiceEndpoints
 {
     private static readonly JsonCache<Model.Service, Service> Listed = new(SwarmJson.Default.Service);
 

@@ -12,7 +12,7 @@ using Swarm.Manager.Operations.Logs;
 namespace Swarm.Api.Services;
 
 /// <summary>/services/{id}/logs and /tasks/{id}/logs, which merge the logs of all nodes.</summary>
-public static class TaskLogEndpoints
+internal static class TaskLogEndpoints
 {
     /// <summary>Maximum size of a batch, in bytes. It is sent even if more lines are available.</summary>
     private const int MaxBatch = 256 * 1024;

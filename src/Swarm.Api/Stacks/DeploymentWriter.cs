@@ -7,10 +7,10 @@ using Swarm.Store;
 namespace Swarm.Api.Stacks;
 
 /// <summary>Describes deployments for the client and the page. Their specs stay out, because these may have passwords.</summary>
-internal static class DeploymentWriter
+public static class DeploymentWriter
 {
     /// <summary>Returns the deployments of a stack, oldest first.</summary>
-    internal static DeploymentInfo[] HistoryOf(StoreView view, string stack)
+    public static DeploymentInfo[] HistoryOf(StoreView view, string stack)
     {
         var history = view.DeploymentsOf(stack);
         var undone = DeploymentUndo.UndoneIn(history);

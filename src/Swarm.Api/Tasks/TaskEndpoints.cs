@@ -13,7 +13,7 @@ using Swarm.Store;
 namespace Swarm.Api.Tasks;
 
 /// <summary>The /tasks endpoints.</summary>
-public static class TaskEndpoints
+internal static class TaskEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes, ManagerAccess access)
     {

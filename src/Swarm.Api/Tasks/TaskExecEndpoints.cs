@@ -20,7 +20,7 @@ namespace Swarm.Api.Tasks;
 /// An extension of Docker's API: the equivalent of /containers/{id}/exec and /exec/{id} for tasks on any node. {id} is a
 /// task, SERVICE.SLOT or a service. The manager that receives the request keeps the execs in memory, as nodes do with theirs.
 /// </summary>
-public static class TaskExecEndpoints
+internal static class TaskExecEndpoints
 {
     /// <summary>Maximum number of execs that have not ended.</summary>
     private const int MaxExecs = 1024;

@@ -14,7 +14,7 @@ using Swarm.Store;
 namespace Swarm.Api.Volumes;
 
 /// <summary>The routes below /swarm/data, an extension of Docker's API (docs/reference/inventory.md).</summary>
-internal static class InventoryEndpoints
+public static class InventoryEndpoints
 {
     internal static void Map(IEndpointRouteBuilder routes, ManagerAccess access)
     {
@@ -26,7 +26,7 @@ internal static class InventoryEndpoints
     }
 
     /// <param name="nodeId"><c>null</c> for all nodes.</param>
-    internal static DataEntry[] EntriesOf(StoreView view, string? nodeId)
+    public static DataEntry[] EntriesOf(StoreView view, string? nodeId)
     {
         var data = new DataInventory(view);
         var entries =

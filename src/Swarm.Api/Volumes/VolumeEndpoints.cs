@@ -9,7 +9,7 @@ using Swarm.Images;
 namespace Swarm.Api.Volumes;
 
 /// <summary>The /volumes endpoints.</summary>
-public static class VolumeEndpoints
+internal static class VolumeEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes, ContainerEngine engine)
     {

@@ -7,7 +7,7 @@ namespace Swarm.BuildKit.Builds;
 /// The progress of a build as its history keeps it, for any number of readers. The output of steps is cut off at a limit,
 /// and after twice that limit so is everything else. Thread-safe.
 /// </summary>
-internal sealed class BuildLog
+public sealed class BuildLog
 {
     /// <summary>Maximum size of the steps' output in bytes.</summary>
     public const int MaxOutput = 1 << 20;

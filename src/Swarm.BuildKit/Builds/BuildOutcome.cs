@@ -5,7 +5,7 @@ namespace Swarm.BuildKit.Builds;
 
 /// <summary>The images of a build, and what its provenance says about them.</summary>
 /// <param name="Images">One image for each platform.</param>
-internal sealed record BuildOutcome(IReadOnlyList<BuiltImage> Images)
+public sealed record BuildOutcome(IReadOnlyList<BuiltImage> Images)
 {
     /// <summary>Whether the result is one for each platform. A client may ask for this with a single platform, too.</summary>
     public bool IsMultiPlatform { get; init; } = Images.Count > 1;

@@ -15,7 +15,7 @@ namespace Swarm.BuildKit.Builds;
 /// do not fit into the queue are lost.
 /// </summary>
 /// <param name="build">The build's name, which makes the ids of its vertexes unique.</param>
-internal sealed class BuildProgress(string build, TimeProvider time)
+public sealed class BuildProgress(string build, TimeProvider time)
 {
     private const int MaxQueued = 4096;
 

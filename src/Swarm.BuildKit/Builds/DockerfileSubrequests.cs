@@ -11,7 +11,7 @@ namespace Swarm.BuildKit.Builds;
 /// Answers BuildKit's subrequests about a Dockerfile (<c>docker build --check</c>, <c>--call=targets</c>,
 /// <c>--call=outline</c>) as JSON and as text.
 /// </summary>
-internal static class DockerfileSubrequests
+public static class DockerfileSubrequests
 {
     public const string Describe = "frontend.subrequests.describe";
 

@@ -19,7 +19,7 @@ namespace Swarm.BuildKit.Client;
 /// Builds Dockerfiles on an engine. One connection carries the calls to the engine; on the other one, the engine calls the
 /// client for files, secrets and logins.
 /// </summary>
-internal sealed class BuildClient : IAsyncDisposable
+public sealed class BuildClient : IAsyncDisposable
 {
     private const string Dockerfiles = "dockerfile.v0";
 
@@ -251,7 +251,7 @@ internal sealed class BuildClient : IAsyncDisposable
 
 /// <summary>A build that the engine reports as failed.</summary>
 /// <param name="source">The failed lines of the Dockerfile, or <c>null</c> if they are unknown.</param>
-internal sealed class BuildException(string message, SourceDetail? source, Exception cause) : Exception(message, cause)
+public sealed class BuildException(string message, SourceDetail? source, Exception cause) : Exception(message, cause)
 {
     public SourceDetail? Lines { get; } = source;
 }

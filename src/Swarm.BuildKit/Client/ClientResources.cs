@@ -1,7 +1,7 @@
 namespace Swarm.BuildKit.Client;
 
 /// <summary>Resources that a client provides for a build.</summary>
-internal sealed record ClientResources
+public sealed record ClientResources
 {
     /// <summary>Stable name of the build context, by which the daemon finds the files of earlier builds.</summary>
     public required string SharedKey { get; init; }
@@ -32,7 +32,7 @@ internal sealed record ClientResources
 }
 
 /// <param name="User">Name of the user, or empty if the secret is an identity token.</param>
-internal sealed record ClientLogin(string User, string Secret)
+public sealed record ClientLogin(string User, string Secret)
 {
     public override string ToString() => nameof(ClientLogin);
 }

@@ -6,7 +6,7 @@ using Swarm.Registry;
 namespace Swarm.BuildKit.Client;
 
 /// <summary>A folder of the client that holds an OCI layout, such as a local build cache.</summary>
-internal sealed class LayoutFolder(string path)
+public sealed class LayoutFolder(string path)
 {
     private const string TagAnnotation = "org.opencontainers.image.ref.name";
     private const UnixFileMode Readable = (UnixFileMode)0b110_100_100;

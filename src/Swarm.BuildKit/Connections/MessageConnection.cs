@@ -6,7 +6,7 @@ using Swarm.BuildKit.Protocol;
 namespace Swarm.BuildKit.Connections;
 
 /// <summary>A byte stream that is transported in the messages of a gRPC call.</summary>
-internal sealed class MessageConnection(IAsyncStreamReader<BytesMessage> input, IAsyncStreamWriter<BytesMessage> output) : ConnectionStream
+public sealed class MessageConnection(IAsyncStreamReader<BytesMessage> input, IAsyncStreamWriter<BytesMessage> output) : ConnectionStream
 {
     private ReadOnlyMemory<byte> _rest;
 

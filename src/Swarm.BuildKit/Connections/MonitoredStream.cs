@@ -3,7 +3,7 @@ using Swarm.Api.Http;
 namespace Swarm.BuildKit.Connections;
 
 /// <summary>A connection that signals when it has been closed.</summary>
-internal sealed class MonitoredStream(Stream connection) : ConnectionStream
+public sealed class MonitoredStream(Stream connection) : ConnectionStream
 {
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

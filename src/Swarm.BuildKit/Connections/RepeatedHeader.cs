@@ -11,7 +11,7 @@ namespace Swarm.BuildKit.Connections;
 /// HTTP client joins the values of a header, so the joined field is split on its way to the connection (RFC 9113 section
 /// 4.1, RFC 7541 section 6.2.2).
 /// </summary>
-internal sealed class RepeatedHeader(Stream connection) : ConnectionStream
+public sealed class RepeatedHeader(Stream connection) : ConnectionStream
 {
     public const string Excluded = "exclude-patterns",
         Followed = "followpaths";

@@ -9,7 +9,7 @@ namespace Swarm.BuildKit.Exports;
 /// Exports the build cache. The history of an image identifies each of its steps, so a cache is an ordinary OCI index of the
 /// stages' last images, and every image is its own inline cache.
 /// </summary>
-internal sealed class CacheExports(ExportContext context)
+public sealed class CacheExports(ExportContext context)
 {
     /// <summary>The descriptor of a local cache, which the client writes to the folder's index.json.</summary>
     public const string ManifestKey = "cache.manifest";

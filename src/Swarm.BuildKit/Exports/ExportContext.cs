@@ -10,7 +10,7 @@ namespace Swarm.BuildKit.Exports;
 /// <param name="Content">Holds the manifests and compressed layers until all exports have ended.</param>
 /// <param name="Provenance"><c>null</c> if the client asked for none.</param>
 /// <param name="Client">Returns the client's session.</param>
-internal sealed record ExportContext(
+public sealed record ExportContext(
     BuildOutcome Outcome,
     BuildProgress Progress,
     ImageExport Content,

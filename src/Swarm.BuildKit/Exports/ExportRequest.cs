@@ -36,7 +36,7 @@ internal sealed record ExportRequest(IReadOnlyList<OutputRequest> Outputs, IRead
 /// <summary>One `--output`.</summary>
 /// <param name="Number">Position in the request, by which the client knows where the files go.</param>
 /// <param name="Type">moby, image, oci, docker, local or tar.</param>
-internal sealed record OutputRequest(int Number, string Type, OutputAnnotations Annotations)
+public sealed record OutputRequest(int Number, string Type, OutputAnnotations Annotations)
 {
     /// <summary>The names as the client wrote them, separated by commas.</summary>
     public required string NameText { get; init; }
@@ -96,7 +96,7 @@ internal sealed record OutputRequest(int Number, string Type, OutputAnnotations 
 /// <param name="Type">inline, registry or local.</param>
 /// <param name="Target">The reference in a registry, or the client's folder.</param>
 /// <param name="HasAllStages">Whether the mode is max. The mode min exports only the steps of the resulting images.</param>
-internal sealed record CacheRequest(string Type, string Target, bool HasAllStages, bool IgnoresErrors)
+public sealed record CacheRequest(string Type, string Target, bool HasAllStages, bool IgnoresErrors)
 {
     public static CacheRequest Read(CacheEntry cache)
     {

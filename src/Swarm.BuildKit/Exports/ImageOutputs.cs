@@ -6,7 +6,7 @@ using Swarm.Registry;
 namespace Swarm.BuildKit.Exports;
 
 /// <summary>Exports the result of a build as an image or an index: to this node, to a registry, or to the client.</summary>
-internal sealed class ImageOutputs(ImageStore images, ExportContext context)
+public sealed class ImageOutputs(ImageStore images, ExportContext context)
 {
     /// <summary>Names in the response. An index has no configuration, so its digest is its id.</summary>
     public const string IdKey = "containerimage.config.digest",

@@ -5,7 +5,7 @@ using Swarm.Images.Images;
 namespace Swarm.BuildKit.Exports;
 
 /// <summary>The annotations of an output. Its attributes name them as annotation[-PLACE][[PLATFORM]].KEY.</summary>
-internal sealed partial class OutputAnnotations
+public sealed partial class OutputAnnotations
 {
     public const string Manifest = "manifest",
         ManifestDescriptor = "manifest-descriptor",

@@ -12,7 +12,7 @@ namespace Swarm.BuildKit.Exports;
 /// never claims to know all inputs, because steps can use the network. Everything in it has passed <see cref="Redaction"/>.
 /// </summary>
 /// <param name="build">Id of the build.</param>
-internal sealed class Provenance(ProvenanceRequest request, string build, BuildOutcome outcome)
+public sealed class Provenance(ProvenanceRequest request, string build, BuildOutcome outcome)
 {
     private const string Vcs = "vcs:";
 

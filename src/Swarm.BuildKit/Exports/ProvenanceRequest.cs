@@ -4,7 +4,7 @@ namespace Swarm.BuildKit.Exports;
 
 /// <summary>What a client asks for with `--provenance` or `--attest type=provenance`.</summary>
 /// <param name="IsMax">Whether the provenance includes build arguments, labels and the Dockerfile.</param>
-internal sealed record ProvenanceRequest(bool IsMax)
+public sealed record ProvenanceRequest(bool IsMax)
 {
     private const string Prefix = "attest:";
 

@@ -12,7 +12,7 @@ namespace Swarm.BuildKit.Sessions;
 /// The services that a client offers during a build: its files, secrets, SSH agents and registry credentials.
 /// </summary>
 /// <param name="channel">The connection to the client, or <c>null</c> if it has no session.</param>
-internal sealed class ClientSession(GrpcChannel? channel)
+public sealed class ClientSession(GrpcChannel? channel)
 {
     /// <summary>Clients check only the length of a file, which a pipe does not have.</summary>
     private const int MaxSecret = 500 << 10;

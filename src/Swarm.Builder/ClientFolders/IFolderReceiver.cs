@@ -34,5 +34,5 @@ public sealed record ListedFile(
 )
 {
     /// <summary>Changes with the content of a file whose time is in whole seconds. Docker's clients send none.</summary>
-    internal string Version { get; init; } = "";
+    public string Version { get; init; } = "";
 }

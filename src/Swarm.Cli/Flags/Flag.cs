@@ -2,7 +2,7 @@ namespace Swarm.Cli.Flags;
 
 /// <summary>A command-line flag.</summary>
 /// <param name="type">Type shown in the help, such as string or list. Empty for a switch.</param>
-internal abstract class Flag(string name, char? shorthand, string type, string help)
+public abstract class Flag(string name, char? shorthand, string type, string help)
 {
     public string Name { get; } = name;
     public char? Shorthand { get; } = shorthand;
@@ -34,7 +34,7 @@ internal abstract class Flag(string name, char? shorthand, string type, string h
 }
 
 /// <param name="read">Computes the new value from the current value and the text.</param>
-internal sealed class Flag<T>(string name, char? shorthand, string type, string help, T initial, Func<T, string, T> read)
+public sealed class Flag<T>(string name, char? shorthand, string type, string help, T initial, Func<T, string, T> read)
     : Flag(name, shorthand, type, help)
 {
     public T Value { get; private set; } = initial;
@@ -43,7 +43,7 @@ internal sealed class Flag<T>(string name, char? shorthand, string type, string 
 }
 
 /// <summary>Another name of a flag.</summary>
-internal sealed class FlagAlias(string name, Flag flag) : Flag(name, null, flag.Type, flag.Help)
+public sealed class FlagAlias(string name, Flag flag) : Flag(name, null, flag.Type, flag.Help)
 {
     protected override void Read(string text) => flag.Set(text);
 }

@@ -7,7 +7,7 @@ namespace Swarm.Cli.Flags;
 /// The options of one command, parsed as docker's users write them: -it, -p80:80, --rm=false, --name web, and -- to end
 /// them.
 /// </summary>
-internal sealed class FlagSet
+public sealed class FlagSet
 {
     private readonly List<Flag> _flags = [];
 

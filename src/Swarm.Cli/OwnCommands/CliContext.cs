@@ -8,7 +8,7 @@ namespace Swarm.Cli.OwnCommands;
 
 /// <summary>Context shared by all commands: output, clock and the engine to connect to.</summary>
 /// <param name="connect">Connects to the address of --host, or, without one, to the engine that docker's commands use.</param>
-internal sealed class CliContext(TextWriter output, TextWriter error, TimeProvider time, Func<string?, EngineClient>? connect = null)
+public sealed class CliContext(TextWriter output, TextWriter error, TimeProvider time, Func<string?, EngineClient>? connect = null)
 {
     /// <summary>Docker's exit status for an invalid command line.</summary>
     public const int UsageError = 125;

@@ -12,7 +12,7 @@ using Swarm.Linux;
 namespace Swarm.Cli.Sessions;
 
 /// <summary>config.json of docker's client. Unknown fields are preserved.</summary>
-internal sealed class ClientConfiguration
+public sealed class ClientConfiguration
 {
     /// <summary>The layout of docker's client.</summary>
     private static readonly JsonWriterOptions Indented = new()

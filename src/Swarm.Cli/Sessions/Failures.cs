@@ -8,7 +8,7 @@ using Swarm.Model.Templates;
 namespace Swarm.Cli.Sessions;
 
 /// <summary>Describes expected failures in one line each.</summary>
-internal static class Failures
+public static class Failures
 {
     private const int Interrupted = 130;
 

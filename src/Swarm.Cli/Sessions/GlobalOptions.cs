@@ -1,7 +1,7 @@
 namespace Swarm.Cli.Sessions;
 
 /// <summary>Global options, given before the command.</summary>
-internal sealed class GlobalOptions
+public sealed class GlobalOptions
 {
     private readonly Flag<string> _configuration;
     private readonly Flag<string> _context;

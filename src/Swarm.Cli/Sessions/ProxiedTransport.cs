@@ -9,7 +9,7 @@ namespace Swarm.Cli.Sessions;
 /// in docker's client.
 /// </summary>
 /// <param name="direct">Connects to the engine.</param>
-internal sealed class ProxiedTransport(EngineTransport direct, Uri address, ProxySettings proxies, TlsFiles? tls) : EngineTransport
+public sealed class ProxiedTransport(EngineTransport direct, Uri address, ProxySettings proxies, TlsFiles? tls) : EngineTransport
 {
     public override Uri Address { get; } = address;
 

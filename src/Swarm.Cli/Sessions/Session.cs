@@ -7,7 +7,7 @@ namespace Swarm.Cli.Sessions;
 
 /// <summary>State shared by all commands: the standard streams, the user's configuration, and the engine.</summary>
 /// <param name="program">The name by which the program was invoked: docker or swarm. Help and messages show it.</param>
-internal sealed class Session(string program, StandardStreams streams, GlobalOptions options, TimeProvider time) : IDisposable
+public sealed class Session(string program, StandardStreams streams, GlobalOptions options, TimeProvider time) : IDisposable
 {
     private readonly HashSet<string> _warnings = [];
     private EngineClient? _engine;

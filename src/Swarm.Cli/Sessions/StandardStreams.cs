@@ -6,7 +6,7 @@ namespace Swarm.Cli.Sessions;
 /// <summary>Standard input, output and error, as bytes.</summary>
 /// <param name="InputTerminal">Descriptor of stdin if it is a terminal.</param>
 /// <param name="OutputTerminal">Descriptor of stdout if it is a terminal.</param>
-internal sealed record StandardStreams(Stream Input, Stream Output, Stream Error, int? InputTerminal = null, int? OutputTerminal = null)
+public sealed record StandardStreams(Stream Input, Stream Output, Stream Error, int? InputTerminal = null, int? OutputTerminal = null)
 {
     /// <summary>Width used without a terminal or if its width is unknown.</summary>
     private const int DefaultColumns = 80;

@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Swarm.Cli.Sessions;
 
 /// <summary>PEM files for a connection by TLS, each of which may be missing.</summary>
-internal sealed record TlsPaths(string? Authority, string? Certificate, string? Key)
+public sealed record TlsPaths(string? Authority, string? Certificate, string? Key)
 {
     /// <summary>Returns the files of a folder under their usual names.</summary>
     public static TlsPaths In(string folder)
@@ -19,7 +19,7 @@ internal sealed record TlsPaths(string? Authority, string? Certificate, string? 
 /// <summary>The certificates of a connection by TLS.</summary>
 /// <param name="Authorities">Trusted CAs, or `null` for the system's.</param>
 /// <param name="Certificate">The client's certificate, if any.</param>
-internal sealed record TlsFiles(X509Certificate2Collection? Authorities, X509Certificate2? Certificate, bool Verifies)
+public sealed record TlsFiles(X509Certificate2Collection? Authorities, X509Certificate2? Certificate, bool Verifies)
 {
     /// <exception cref="CommandException">A file is not a certificate or a key.</exception>
     public static TlsFiles Load(TlsPaths paths, bool verifies)

@@ -4,7 +4,7 @@ using Swarm.Api.Client;
 
 namespace Swarm.Cli.Sessions;
 
-internal sealed class TlsTransport(EngineEndpoint endpoint, TlsFiles files) : EngineTransport
+public sealed class TlsTransport(EngineEndpoint endpoint, TlsFiles files) : EngineTransport
 {
     private readonly EngineTransport _socket = For(endpoint);
 

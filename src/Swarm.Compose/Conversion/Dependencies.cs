@@ -4,7 +4,7 @@ using Swarm.Model;
 namespace Swarm.Compose.Conversion;
 
 /// <summary>Converts `depends_on` to a service label that the orchestrator evaluates.</summary>
-internal static class Dependencies
+public static class Dependencies
 {
     private const string Key = "depends_on";
 
@@ -38,7 +38,7 @@ internal static class Dependencies
         return dependencies.Count == 0 ? null : DependencyLabel.Text(dependencies);
     }
 
-    internal static bool Awaits(StackService service, StackService other) => Of(service).Any(one => one.Service == other.Name);
+    public static bool Awaits(StackService service, StackService other) => Of(service).Any(one => one.Service == other.Name);
 
     /// <summary>
     /// Sorts services so that dependencies are deployed first. The cluster thus learns of a service's update before its

@@ -3,10 +3,10 @@ using System.Text;
 namespace Swarm.Compose.Conversion;
 
 /// <summary>Splits a line into words by the shell's quoting rules, without any expansion.</summary>
-internal static class ShellWords
+public static class ShellWords
 {
     /// <exception cref="FormatException">The line has an unterminated quote.</exception>
-    internal static IReadOnlyList<string> Split(string line)
+    public static IReadOnlyList<string> Split(string line)
     {
         var words = new List<string>();
         var word = new StringBuilder();

@@ -36,12 +36,12 @@ public sealed record StackService(string Key, ServiceSpec Spec)
     internal bool IsImpliedJob { get; init; }
 
     /// <summary>Whether it has a `build` that is not among the stack's builds.</summary>
-    internal bool CanBeBuilt { get; init; }
+    public bool CanBeBuilt { get; init; }
 
     /// <summary>Its file, line and path, for messages.</summary>
     internal string? Place { get; init; }
 
-    internal IReadOnlyList<StackMount> Mounts { get; init; } = [];
+    public IReadOnlyList<StackMount> Mounts { get; init; } = [];
 
     /// <summary>Whether its deploy section says where or how often it runs, or is empty.</summary>
     internal bool IsForCluster { get; init; }
@@ -70,7 +70,7 @@ public sealed record StackService(string Key, ServiceSpec Spec)
 }
 
 /// <summary>What only the compose file knows of a mount.</summary>
-internal sealed record StackMount(string Target, bool IsRelative, Model.SourceKind? Declared, string Place);
+public sealed record StackMount(string Target, bool IsRelative, Model.SourceKind? Declared, string Place);
 
 /// <param name="Request">The network to create, or <c>null</c> for an external network.</param>
 public sealed record StackNetwork(string Key, string Name, NetworkCreateRequest? Request);

@@ -15,7 +15,7 @@ public static class StackConversion
     public static Stack ConvertWithBuilds(ComposeProject project) => ConvertWithBuilds(project, builds: _ => true);
 
     /// <param name="builds">Returns whether to build an image that its service names.</param>
-    internal static Stack ConvertWithBuilds(ComposeProject project, Func<string, bool> builds) =>
+    public static Stack ConvertWithBuilds(ComposeProject project, Func<string, bool> builds) =>
         Convert(
             project,
             new ConversionContext(project)

@@ -22,7 +22,7 @@ public static class StackLabels
     /// <summary>Returns the host name that a single replica keeps if it has data.</summary>
     /// <param name="labels">Those of its container.</param>
     /// <param name="service">Its key in the compose file.</param>
-    internal static string HostnameOf(IReadOnlyDictionary<string, string?>? labels, string service) =>
+    public static string HostnameOf(IReadOnlyDictionary<string, string?>? labels, string service) =>
         Model.StackName.HostnameOf($"{labels?.GetValueOrDefault(Namespace)}_{service}");
 
     internal static Dictionary<string, string?> With(string stack, IReadOnlyDictionary<string, string?>? labels) =>

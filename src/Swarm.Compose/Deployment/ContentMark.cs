@@ -6,7 +6,7 @@ namespace Swarm.Compose.Deployment;
 /// Detects changes of secrets, whose content the engine does not return. The mark is a salted, slow digest (PBKDF2, RFC
 /// 8018), so that users who may list secrets cannot guess a short one from its label.
 /// </summary>
-public static class ContentMark
+internal static class ContentMark
 {
     /// <summary>Takes about 0.1 s, which is acceptable because a stack has few secrets.</summary>
     private const int Iterations = 200_000;

@@ -29,7 +29,7 @@ public sealed class DockerCredentials
 
     private DockerCredentials(JsonElement config, Action<string>? warn = null) => (_config, _warn) = (config, warn);
 
-    internal IReadOnlyList<string> HostsOfVariable { get; private init; } = [];
+    public IReadOnlyList<string> HostsOfVariable { get; private init; } = [];
 
     private DockerCredentials? First { get; init; }
 
@@ -70,7 +70,7 @@ public sealed class DockerCredentials
     }
 
     /// <summary>Puts the logins of DOCKER_AUTH_CONFIG, which CI systems set, before those of the file.</summary>
-    internal DockerCredentials WithVariable(string? json)
+    public DockerCredentials WithVariable(string? json)
     {
         if (json is null)
         {

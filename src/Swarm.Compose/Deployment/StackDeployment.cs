@@ -26,25 +26,25 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
     private StackPlan? _deployed;
 
     /// <summary>The ids of the images that the stack builds, by their tags: first those of the previous builds, or empty.</summary>
-    internal Dictionary<string, string> Built { get; init; } = [];
+    public Dictionary<string, string> Built { get; init; } = [];
 
     /// <summary>Builds these images once the deployment is known to be valid, and updates <see cref="Built"/>.</summary>
-    internal Func<Task> Build { get; init; } = () => Task.CompletedTask;
+    public Func<Task> Build { get; init; } = () => Task.CompletedTask;
 
     /// <summary>Is told for a source of data how many of its bytes have been sent, and how many it has.</summary>
-    internal Action<string, long, long> Progress { get; init; } = (_, _, _) => { };
+    public Action<string, long, long> Progress { get; init; } = (_, _, _) => { };
 
     /// <summary>Has the message and the flag for a recorded deployment. Without it, the client changes each service itself.</summary>
-    internal DeployRequest? Recording { get; init; }
+    public DeployRequest? Recording { get; init; }
 
     /// <summary>The deployment that the managers carry out, or <c>null</c> if nothing changes or they cannot.</summary>
-    internal DeploymentInfo? Recorded { get; private set; }
+    public DeploymentInfo? Recorded { get; private set; }
 
     /// <summary>Whether the managers have found that nothing changes.</summary>
-    internal bool IsUnchanged { get; private set; }
+    public bool IsUnchanged { get; private set; }
 
     /// <summary>The stack's services as they were just before the deployment changed them.</summary>
-    internal IReadOnlyList<Service> Before { get; private set; } = [];
+    public IReadOnlyList<Service> Before { get; private set; } = [];
 
     /// <returns>The ids of the services.</returns>
     /// <exception cref="EngineClientException">The engine returned an error. Earlier changes are not reverted.</exception>
@@ -87,11 +87,11 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
     }
 
     /// <summary>Removes the secrets and configs that only the services needed which had yet to begin or to be pruned.</summary>
-    internal Task CleanUpAgainAsync(CancellationToken cancellation) => CleanUpAsync(_deployed!, cancellation);
+    public Task CleanUpAgainAsync(CancellationToken cancellation) => CleanUpAsync(_deployed!, cancellation);
 
     /// <summary>Asks the nodes after a deployment whether a write has kept its edits from arriving.</summary>
     /// <exception cref="ComposeException">It has.</exception>
-    internal async Task VerifyAsync(CancellationToken cancellation)
+    public async Task VerifyAsync(CancellationToken cancellation)
     {
         if (_deployed is { Project: { } project })
         {
@@ -103,7 +103,7 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
     public static KeyValuePair<string, string>[] StackFilter(string name) => [new("label", $"{StackLabels.Namespace}={name}")];
 
     /// <summary>Says what <see cref="DeployAsync(CancellationToken)"/> would do, and refuses what it would refuse.</summary>
-    internal async Task DescribeAsync(CancellationToken cancellation)
+    public async Task DescribeAsync(CancellationToken cancellation)
     {
         var plan = await StackPlan.MakeAsync(client, stack, options, cancellation);
         var changes = (await plan.CheckAsync(client, await SpecsAsync(plan, cancellation), cancellation)).Check?.Services

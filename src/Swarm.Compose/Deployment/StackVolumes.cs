@@ -6,7 +6,7 @@ using Swarm.Compose.Mounts;
 namespace Swarm.Compose.Deployment;
 
 /// <summary>Deletes a stack's named and anonymous volumes. Like Compose, it spares external ones and the project's paths.</summary>
-internal sealed class StackVolumes(EngineClient client, string stack, IReadOnlyList<ServiceSpec> services, StackRecords records)
+public sealed class StackVolumes(EngineClient client, string stack, IReadOnlyList<ServiceSpec> services, StackRecords records)
 {
     /// <summary>The labels of the stack's mounts by their sources. Those of the deployed services come first.</summary>
     private readonly ILookup<string?, IReadOnlyDictionary<string, string?>> _mounts = services
@@ -15,7 +15,7 @@ internal sealed class StackVolumes(EngineClient client, string stack, IReadOnlyL
 
     /// <summary>Must come before the removal of the services, whose mounts say which volumes are external.</summary>
     /// <exception cref="ComposeException">The engine cannot say.</exception>
-    internal static async Task<StackVolumes> FindAsync(EngineClient client, string stack, CancellationToken cancellation)
+    public static async Task<StackVolumes> FindAsync(EngineClient client, string stack, CancellationToken cancellation)
     {
         var services = await client.ServicesAsync(cancellation, StackDeployment.StackFilter(stack));
         if (await client.StackRecordsAsync(new(stack, []), cancellation) is not { } records)
@@ -28,7 +28,7 @@ internal sealed class StackVolumes(EngineClient client, string stack, IReadOnlyL
 
     /// <summary>Returns whether the stack had any volumes.</summary>
     /// <exception cref="ComposeException">Some of the data has stayed.</exception>
-    internal async Task<bool> RemoveAsync(Action<string> say, Action<string> warn, CancellationToken cancellation)
+    public async Task<bool> RemoveAsync(Action<string> say, Action<string> warn, CancellationToken cancellation)
     {
         var (listed, silent) = await client.ClusterVolumesAsync(withSizes: false, cancellation);
         var found = listed.GroupBy(volume => volume.Name).Where(IsOwn).OrderBy(copies => copies.Key, StringComparer.Ordinal).ToList();

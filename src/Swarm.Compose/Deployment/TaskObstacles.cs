@@ -4,7 +4,7 @@ using TaskObstacle = Swarm.Model.TaskObstacle;
 
 namespace Swarm.Compose.Deployment;
 
-internal static class TaskObstacles
+public static class TaskObstacles
 {
     public static bool IsUnhealthy(TaskInspect task) => Of(task) == TaskObstacle.Unhealthy;
 

@@ -1,10 +1,10 @@
 namespace Swarm.Compose.Loading;
 
 /// <summary>Finds the files of a project as Compose does, if the command line names none.</summary>
-internal static class ComposeFiles
+public static class ComposeFiles
 {
     /// <summary>In order of preference.</summary>
-    internal static readonly string[] Names = ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
+    public static readonly string[] Names = ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
 
     private static readonly string[] Overrides =
     [
@@ -15,7 +15,7 @@ internal static class ComposeFiles
     ];
 
     /// <summary>Adds the compose files and environment files that the options lack. There may be none.</summary>
-    internal static ComposeOptions Complete(ComposeOptions options)
+    public static ComposeOptions Complete(ComposeOptions options)
     {
         if (options.EnvironmentFiles.Count == 0)
         {

@@ -5,11 +5,11 @@ using Swarm.Model.Templates;
 namespace Swarm.Compose.Mounts;
 
 /// <summary>What the rules for mounts read from the spec of a service.</summary>
-internal static class SpecFacts
+public static class SpecFacts
 {
-    internal static string? Label(this ServiceSpec spec, string name) => spec.Labels?.GetValueOrDefault(name);
+    public static string? Label(this ServiceSpec spec, string name) => spec.Labels?.GetValueOrDefault(name);
 
-    internal static IReadOnlyList<Mount> Mounts(this ServiceSpec spec) => spec.TaskTemplate?.ContainerSpec?.Mounts ?? [];
+    public static IReadOnlyList<Mount> Mounts(this ServiceSpec spec) => spec.TaskTemplate?.ContainerSpec?.Mounts ?? [];
 
     internal static IReadOnlyList<SecretReference> Secrets(this ServiceSpec spec) => spec.TaskTemplate?.ContainerSpec?.Secrets ?? [];
 
@@ -26,10 +26,10 @@ internal static class SpecFacts
 
     internal static bool IsDisposable(this ServiceSpec spec) => spec.Consent() == Model.VolumeLabel.Disposable;
 
-    internal static bool IsDisposable(this ServiceSpec spec, Mount mount) => spec.ClassOf(mount).IsDisposable;
+    public static bool IsDisposable(this ServiceSpec spec, Mount mount) => spec.ClassOf(mount).IsDisposable;
 
     /// <summary>Classifies a mount as the managers will. A service that scales by itself counts as one with several replicas.</summary>
-    internal static MountClass ClassOf(this ServiceSpec spec, Mount mount) =>
+    public static MountClass ClassOf(this ServiceSpec spec, Mount mount) =>
         MountClass.Of(
             new Model.ServiceSpec
             {

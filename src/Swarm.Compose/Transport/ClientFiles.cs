@@ -1,8 +1,8 @@
 using System.IO.Enumeration;
 using System.Text;
-using static Swarm.Images.Archives.DirectoryCalls;
 using Swarm.Contracts.Values;
 using Swarm.Images.Archives;
+using static Swarm.Images.Archives.DirectoryCalls;
 
 namespace Swarm.Compose.Transport;
 

@@ -5,7 +5,7 @@ namespace Swarm.Compose.Tree;
 /// many, so whatever they make counts as if it had been written out. All methods throw a <see cref="ComposeException"/> that names
 /// the limit.
 /// </summary>
-internal sealed class ComposeBudget
+public sealed class ComposeBudget
 {
     private const int MaxValues = 400_000;
     private const int MaxText = 24 << 20;

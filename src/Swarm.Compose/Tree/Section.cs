@@ -8,7 +8,7 @@ namespace Swarm.Compose.Tree;
 /// Reads a map key by key. <see cref="End"/> rejects keys that have not been read. Extensions (`x-...`) are ignored.
 /// </summary>
 /// <param name="problems">Collects unknown and rejected keys, which are otherwise thrown.</param>
-internal sealed class Section(ComposeMap map, string path, ICollection<string> warnings, Action<ComposeException>? problems = null)
+public sealed class Section(ComposeMap map, string path, ICollection<string> warnings, Action<ComposeException>? problems = null)
 {
     private readonly HashSet<string> _read = new(StringComparer.Ordinal);
 
@@ -18,7 +18,7 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
 
     internal string Place => $"{map.KeyAt ?? map.At}: {path}";
 
-    internal IEnumerable<string> Keys => map.Entries.Keys.Where(key => !IsExtension(key));
+    public IEnumerable<string> Keys => map.Entries.Keys.Where(key => !IsExtension(key));
 
     /// <summary>Returns whether the key exists and its value is not null.</summary>
     internal bool Has(string key) => map[key] is not (null or ComposeScalar { IsNull: true });
@@ -29,7 +29,7 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
         return Has(key) ? map[key] : null;
     }
 
-    internal string? Text(string key) =>
+    public string? Text(string key) =>
         Value(key) switch
         {
             null => null,
@@ -37,7 +37,7 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
             var other => throw Error(other, key, "must be a string or a number"),
         };
 
-    internal bool? Flag(string key) =>
+    public bool? Flag(string key) =>
         Read<bool>(
             key,
             text =>
@@ -75,8 +75,7 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
     internal long? Duration(string key) => Read(key, GoDuration.ParseOrNull, "a duration such as 10s or 1m30s");
 
     /// <summary>Reads a size. Returns bytes.</summary>
-    internal long? Bytes(string key) =>
-        Read<long>(key, text => ByteSize.TryParse(text, out var bytes) ? bytes : null, "a size such as 64m");
+    public long? Bytes(string key) => Read<long>(key, text => ByteSize.TryParse(text, out var bytes) ? bytes : null, "a size such as 64m");
 
     /// <summary>Reads a file mode. Strings are octal. Numbers follow YAML 1.1: 0440 is octal, 440 is decimal.</summary>
     internal uint? Mode(string key) =>
@@ -94,7 +93,7 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
         : throw Error(key, $"'{text}' is not one of {string.Join(", ", words)}");
 
     /// <summary>Reads a list of strings or a single string. Returns <c>null</c> if the key is missing.</summary>
-    internal IReadOnlyList<string>? Texts(string key) =>
+    public IReadOnlyList<string>? Texts(string key) =>
         Value(key) switch
         {
             null => null,
@@ -124,7 +123,7 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
             var other => throw Error(other, key, "must be a mapping"),
         };
 
-    internal Section? Map(string key) =>
+    public Section? Map(string key) =>
         Value(key) switch
         {
             null => null,
@@ -133,7 +132,7 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
         };
 
     /// <summary>Reads a list of maps. Returns an empty list if the key is missing.</summary>
-    internal IEnumerable<Section> Maps(string key) =>
+    public IEnumerable<Section> Maps(string key) =>
         Value(key) switch
         {
             null => [],
@@ -147,7 +146,7 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
         };
 
     /// <summary>Returns every entry as a section. A null value becomes an empty section.</summary>
-    internal IEnumerable<(string Name, Section Section)> Entries()
+    public IEnumerable<(string Name, Section Section)> Entries()
     {
         foreach (var name in Keys)
         {
@@ -182,7 +181,7 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
 
     /// <summary>Completes the section.</summary>
     /// <exception cref="ComposeException">A key has not been read and is therefore unknown.</exception>
-    internal void End()
+    public void End()
     {
         foreach (var (key, value) in map.Entries.Where(entry => !_read.Contains(entry.Key) && !IsExtension(entry.Key)))
         {
@@ -190,11 +189,11 @@ internal sealed class Section(ComposeMap map, string path, ICollection<string> w
         }
     }
 
-    internal ComposeException Error(string key, string message) => Error(map[key] ?? map, key, message);
+    public ComposeException Error(string key, string message) => Error(map[key] ?? map, key, message);
 
-    internal ComposeException Error(string message) => new($"{map.At}: {path}: {message}");
+    public ComposeException Error(string message) => new($"{map.At}: {path}: {message}");
 
-    internal static bool IsExtension(string key) => key.StartsWith("x-", StringComparison.Ordinal);
+    public static bool IsExtension(string key) => key.StartsWith("x-", StringComparison.Ordinal);
 
     private ComposeException Error(ComposeValue at, string key, string message) => new($"{at.At}: {PathOf(key)}: {message}");
 

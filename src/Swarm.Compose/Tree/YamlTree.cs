@@ -7,7 +7,7 @@ namespace Swarm.Compose.Tree;
 /// Parses the YAML of compose, lab and chaos files, and resolves anchors and merge keys (https://yaml.org/type/merge.html). It
 /// reads the parser's events, so that the limits apply before anything is built.
 /// </summary>
-internal sealed class YamlTree
+public sealed class YamlTree
 {
     /// <summary>
     /// Maximum number of values after aliases are resolved. Without it, a few lines of nested aliases could exhaust the memory.
@@ -34,7 +34,7 @@ internal sealed class YamlTree
     /// <summary>Returns the documents of a file, each of which must be a map. Empty ones, as after a last `---`, are left out.</summary>
     /// <param name="budget">The budget of the project, if the file is one of several.</param>
     /// <exception cref="ComposeException">The file is not valid YAML, passes a limit, or has a document that is not a map.</exception>
-    internal static IReadOnlyList<ComposeMap> Read(string file, TextReader text, ComposeBudget? budget = null)
+    public static IReadOnlyList<ComposeMap> Read(string file, TextReader text, ComposeBudget? budget = null)
     {
         var content = text.ReadToEnd();
         var note = "";

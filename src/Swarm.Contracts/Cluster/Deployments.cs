@@ -5,28 +5,28 @@ namespace Swarm.Api.Wire;
 /// <summary>The response to GET /swarm/stacks/NAME/deployments.</summary>
 /// <param name="IsRecording">Always true. Clients of release 1.4 record no deployment without it.</param>
 /// <param name="Deployments">Oldest first.</param>
-internal sealed record DeploymentHistory(bool IsRecording, DeploymentInfo[] Deployments);
+public sealed record DeploymentHistory(bool IsRecording, DeploymentInfo[] Deployments);
 
 /// <summary>The body of POST /swarm/stacks/NAME/deployments.</summary>
 /// <param name="Removed">The ids of the services to remove.</param>
 /// <param name="InTheWay">Those of them that must go before others can begin.</param>
-internal sealed record DeployRequest(DeployedService[]? Services, string[]? Removed, string[]? InTheWay, string? Message, bool StopJobs);
+public sealed record DeployRequest(DeployedService[]? Services, string[]? Removed, string[]? InTheWay, string? Message, bool StopJobs);
 
 /// <param name="RegistryAuth">An X-Registry-Auth value for the nodes that pull its image.</param>
-internal sealed record DeployedService(ServiceSpec? Spec, string? RegistryAuth);
+public sealed record DeployedService(ServiceSpec? Spec, string? RegistryAuth);
 
 /// <summary>The body of POST /swarm/stacks/NAME/rollback.</summary>
 /// <param name="To">The deployment whose result returns, or <c>null</c> to undo the last one.</param>
-internal sealed record StackRollbackRequest(int? To, bool DryRun, string? Message, bool StopJobs);
+public sealed record StackRollbackRequest(int? To, bool DryRun, string? Message, bool StopJobs);
 
 /// <param name="Deployment">Is <c>null</c> if nothing changes. That of a dry run is not recorded, and has no number.</param>
-internal sealed record DeployResponse(DeploymentInfo? Deployment, string[] Warnings);
+public sealed record DeployResponse(DeploymentInfo? Deployment, string[] Warnings);
 
 /// <param name="ID">Differs from that of an earlier stack's deployment with the same number.</param>
 /// <param name="Kind">"release", "automatic" or "rollback".</param>
 /// <param name="Outcome">"running", "completed", "failed" or "superseded".</param>
 /// <param name="Cause">Why it has not completed, or will not.</param>
-internal sealed record DeploymentInfo(
+public sealed record DeploymentInfo(
     string ID,
     int Number,
     string Kind,
@@ -41,18 +41,18 @@ internal sealed record DeploymentInfo(
     StepInfo[] Services
 )
 {
-    internal const string Running = "running",
+    public const string Running = "running",
         Completed = "completed",
         Rollback = "rollback";
 
     /// <summary>The outcome as the history shows it.</summary>
-    internal string Verdict => IsUndone ? $"{Outcome}, undone" : Outcome;
+    public string Verdict => IsUndone ? $"{Outcome}, undone" : Outcome;
 
     /// <summary>The message, or else what a rollback has undone.</summary>
-    internal string Note => Message.Length == 0 && Kind == Rollback ? $"rollback of {string.Join(", ", Undoes)}" : Message;
+    public string Note => Message.Length == 0 && Kind == Rollback ? $"rollback of {string.Join(", ", Undoes)}" : Message;
 
     /// <summary>Names the services that it was to change, without the prefix of their stack.</summary>
-    internal string ChangesIn(string stack) =>
+    public string ChangesIn(string stack) =>
         string.Join(
             ", ",
             Services
@@ -69,7 +69,7 @@ internal sealed record DeploymentInfo(
 /// <param name="NewImage">The one that it was to get.</param>
 /// <param name="IsBuilt">Whether the stack has built <paramref name="NewImage"/>.</param>
 /// <param name="Text">What it waits for, or why it has failed.</param>
-internal sealed record StepInfo(
+public sealed record StepInfo(
     string Name,
     string ID,
     string State,
@@ -83,7 +83,7 @@ internal sealed record StepInfo(
     string Text
 )
 {
-    internal const string Unchanged = "unchanged",
+    public const string Unchanged = "unchanged",
         Waiting = "waiting",
         Running = "running",
         Holding = "awaits promotion",
@@ -99,9 +99,9 @@ internal sealed record StepInfo(
     /// <summary>The names of what a rollback would change. Only a dry run has them.</summary>
     public string[]? Changes { get; init; }
 
-    internal string ShortImage => Shorten(Image);
+    public string ShortImage => Shorten(Image);
 
-    internal static string Shorten(string image) =>
+    public static string Shorten(string image) =>
         image.Split('@') is [var name, var digest] ? $"{name}@{string.Concat(digest.Split(':')[^1].Take(ShortDigest))}" : image;
 }
 
@@ -111,4 +111,4 @@ internal sealed record StepInfo(
 [JsonSerializable(typeof(StackRollbackRequest))]
 [JsonSerializable(typeof(DeployResponse))]
 [JsonSerializable(typeof(string[]))]
-internal sealed partial class DeploymentJson : JsonSerializerContext;
+public sealed partial class DeploymentJson : JsonSerializerContext;

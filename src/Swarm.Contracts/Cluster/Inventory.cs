@@ -8,7 +8,7 @@ namespace Swarm.Api.Wire;
 /// <param name="RecoveredState">The last change that the survivor of the last recovery knew.</param>
 /// <param name="Stranded">Describes the needed images and sent files of which no manager has all parts.</param>
 /// <param name="OutsideImages">The images of services that the managers do not store.</param>
-internal sealed record DataList(
+public sealed record DataList(
     DataEntry[] Data,
     string[] Stranded,
     string[] OutsideImages,
@@ -22,7 +22,7 @@ internal sealed record DataList(
 /// <param name="Remains">What outlives that node: current, file server, standby, old copy, backup or nothing.</param>
 /// <param name="RemainsOn">The host names of the nodes that have it.</param>
 /// <param name="RemainsFrom">The time of a remaining copy that is not current.</param>
-internal sealed record DataEntry(
+public sealed record DataEntry(
     string Kind,
     string ID,
     string Name,
@@ -34,7 +34,7 @@ internal sealed record DataEntry(
     DateTimeOffset? RemainsFrom
 )
 {
-    internal const string OnServer = "file server";
+    public const string OnServer = "file server";
 
     /// <summary>Whether the managers store it, as they do images and sent files.</summary>
     public bool IsOnManagers { get; init; }
@@ -51,20 +51,20 @@ internal sealed record DataEntry(
     /// <summary>Whether the current revision of a service needs it.</summary>
     public bool IsInUse { get; init; }
 
-    internal string UsersText() => string.Join(", ", NeededBy.Select(need => $"{need.Service} ({string.Join(',', need.Revisions)})"));
+    public string UsersText() => string.Join(", ", NeededBy.Select(need => $"{need.Service} ({string.Join(',', need.Revisions)})"));
 
-    internal string RemainsText(Func<DateTimeOffset, string> format)
+    public string RemainsText(Func<DateTimeOffset, string> format)
     {
         var place = RemainsOn.Length > 0 ? $" on {string.Join(", ", RemainsOn)}" : "";
         return RemainsFrom is { } at ? $"{Remains}{place}, {format(at)}" : Remains + place;
     }
 }
 
-internal sealed record DataNeed(string Service, int[] Revisions);
+public sealed record DataNeed(string Service, int[] Revisions);
 
 /// <summary>The body of POST /swarm/data/saved. Without a volume, it stands for the sent files and images of a set.</summary>
 /// <param name="IsComplete">Whether all volumes of that set were saved too.</param>
-internal sealed record SavedData(
+public sealed record SavedData(
     DateTimeOffset At,
     string? Volume = null,
     string? NodeID = null,
@@ -74,15 +74,15 @@ internal sealed record SavedData(
 );
 
 /// <summary>The response of GET /swarm/content: the sent files and the images that no outside registry has.</summary>
-internal sealed record ContentList(ContentBlob[] Blobs, ContentManifest[] Manifests);
+public sealed record ContentList(ContentBlob[] Blobs, ContentManifest[] Manifests);
 
 /// <param name="IsLost">Whether no node of the cluster holds it.</param>
-internal sealed record ContentBlob(string Digest, string Repository, bool IsLost);
+public sealed record ContentBlob(string Digest, string Repository, bool IsLost);
 
-internal sealed record ContentManifest(string Repository, string Digest, string MediaType, string[] Tags, string[] Blobs);
+public sealed record ContentManifest(string Repository, string Digest, string MediaType, string[] Tags, string[] Blobs);
 
 [JsonSourceGenerationOptions(PropertyNameCaseInsensitive = true, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(DataList))]
 [JsonSerializable(typeof(SavedData))]
 [JsonSerializable(typeof(ContentList))]
-internal sealed partial class InventoryJson : JsonSerializerContext;
+public sealed partial class InventoryJson : JsonSerializerContext;

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Swarm.Api.Wire;
 
 /// <summary>The body of POST /services/{id}/run. What it leaves out is as in the service.</summary>
-internal sealed record ServiceRunRequest
+public sealed record ServiceRunRequest
 {
     public string? Image { get; init; }
     public IReadOnlyList<string>? Entrypoint { get; init; }
@@ -17,7 +17,7 @@ internal sealed record ServiceRunRequest
 }
 
 /// <summary>A line of the answer. An empty one only tests the connection.</summary>
-internal sealed record ServiceRunEvent
+public sealed record ServiceRunEvent
 {
     /// <summary>The image that runs, in the first line if the request names one.</summary>
     public string? Image { get; init; }
@@ -39,10 +39,10 @@ internal sealed record ServiceRunEvent
 
 /// <summary>An entry of GET /tasks/{id}/running.</summary>
 /// <param name="Name">SERVICE.SLOT, or the id if that would not name only this task.</param>
-internal sealed record RunningTask(string ID, string Name);
+public sealed record RunningTask(string ID, string Name);
 
 [JsonSourceGenerationOptions(DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, PropertyNameCaseInsensitive = true)]
 [JsonSerializable(typeof(ServiceRunRequest))]
 [JsonSerializable(typeof(ServiceRunEvent))]
 [JsonSerializable(typeof(RunningTask[]))]
-internal sealed partial class RunJson : JsonSerializerContext;
+public sealed partial class RunJson : JsonSerializerContext;

@@ -3,33 +3,26 @@ using System.Text.Json.Serialization;
 namespace Swarm.Api.Wire;
 
 /// <summary>The body of POST /swarm/stack/paths: sources of bind mounts, and volumes as NAME or NAME/SUBPATH.</summary>
-internal sealed record StackPathsRequest(string[]? Paths, string[]? Volumes, ContentQuestion[]? Contents = null);
+public sealed record StackPathsRequest(string[]? Paths, string[]? Volumes, ContentQuestion[]? Contents = null);
 
 /// <param name="Source">A volume, an absolute path, or SERVICE:TARGET for the copies of a service's tasks.</param>
 /// <param name="Names">The hashes of the names of the client's files, if the nodes are to compare theirs with them.</param>
-internal sealed record ContentQuestion(string Source, byte[]? Names = null);
+public sealed record ContentQuestion(string Source, byte[]? Names = null);
 
 /// <param name="Version">The id of the secret whose files the source got.</param>
 /// <param name="Mark">The hash of that secret's content, if the node has it.</param>
 /// <param name="Extra">The first file that the client lacks.</param>
-internal sealed record ContentAnswer(
-    string Source,
-    bool IsWritten,
-    bool IsEmpty,
-    string Version,
-    string? Mark = null,
-    string? Extra = null
-);
+public sealed record ContentAnswer(string Source, bool IsWritten, bool IsEmpty, string Version, string? Mark = null, string? Extra = null);
 
 /// <summary>The body of POST /swarm/stack/records: a stack, and the volumes and paths that it is to mount.</summary>
-internal sealed record StackRecordsRequest(string? Name, string[]? Sources);
+public sealed record StackRecordsRequest(string? Name, string[]? Sources);
 
 /// <summary>What the managers know about the data of a stack. Nodes are named by their host names.</summary>
 /// <param name="Removed">The mounts and labels of its removed services, newest first.</param>
 /// <param name="Data">Where the sources of the request, and those of its present and removed services, have data.</param>
 /// <param name="Placed">The nodes of its tasks.</param>
 /// <param name="Nodes">The nodes that take tasks. The manager that responds comes first.</param>
-internal sealed record StackRecords(
+public sealed record StackRecords(
     ServiceSpec[] Removed,
     StoredSource[] Data,
     AnonymousVolume[] Anonymous,
@@ -48,26 +41,26 @@ internal sealed record StackRecords(
     public string[]? Kept { get; init; }
 }
 
-internal sealed record ForeignSource(string Path, string Volume, string Service);
+public sealed record ForeignSource(string Path, string Volume, string Service);
 
 /// <summary>The response to DELETE /swarm/volumes/NAME.</summary>
 /// <param name="IsLeftToNode">Whether nothing was removed, because the name means a volume that only this engine knows.</param>
-internal sealed record VolumeRemoved(bool IsLeftToNode, string[] Warnings);
+public sealed record VolumeRemoved(bool IsLeftToNode, string[] Warnings);
 
 /// <param name="Writers">The services that can write to it.</param>
-internal sealed record StoredSource(string Source, string[] Nodes, string[] Writers);
+public sealed record StoredSource(string Source, string[] Nodes, string[] Writers);
 
-internal sealed record AnonymousVolume(string Service, string Target, string Name);
+public sealed record AnonymousVolume(string Service, string Target, string Name);
 
-internal sealed record PlacedService(string Service, string Node);
+public sealed record PlacedService(string Service, string Node);
 
 /// <param name="Recorded">The volumes of the request for which the cluster knows a node with data.</param>
 /// <param name="LostSecrets">The ids of secrets whose archive no manager has.</param>
-internal sealed record StackPaths(PathsOfNode[] Nodes, string[] Recorded, string[] LostSecrets);
+public sealed record StackPaths(PathsOfNode[] Nodes, string[] Recorded, string[] LostSecrets);
 
 /// <param name="WithData">Paths that are more than an empty directory, and volumes to which a task has written.</param>
 /// <param name="OfDocker">Paths that belong to a Docker engine on that machine.</param>
-internal sealed record PathsOfNode(
+public sealed record PathsOfNode(
     string Name,
     bool HasAnswered,
     string[] Existing,
@@ -80,7 +73,7 @@ internal sealed record PathsOfNode(
 /// <param name="Removed">Ids of services.</param>
 /// <param name="Services">To create or update. They refer to secrets and configs by name.</param>
 /// <param name="Filled">The volumes whose data the client is about to send.</param>
-internal sealed record StackSteps(
+public sealed record StackSteps(
     string[]? Removed,
     NetworkCreateRequest[]? Networks,
     SecretSpec[]? Secrets,
@@ -91,13 +84,13 @@ internal sealed record StackSteps(
 );
 
 /// <param name="Nodes">The id of the node that is to get the data of each filled volume.</param>
-internal sealed record StackCheck(List<StackRefusal> Refusals, List<ServiceChange> Services, Dictionary<string, string>? Nodes = null);
+public sealed record StackCheck(List<StackRefusal> Refusals, List<ServiceChange> Services, Dictionary<string, string>? Nodes = null);
 
-internal sealed record StackRefusal(string Kind, string Name, string Message);
+public sealed record StackRefusal(string Kind, string Name, string Message);
 
 /// <param name="Fields">The paths of the fields that change, without their values.</param>
 /// <param name="Leaves">The data that cannot follow the tasks to their new nodes.</param>
-internal sealed record ServiceChange(
+public sealed record ServiceChange(
     string Name,
     string[] Fields,
     bool ReplacesTasks,
@@ -107,7 +100,7 @@ internal sealed record ServiceChange(
 );
 
 /// <param name="Source">A volume or a path.</param>
-internal sealed record LeftData(string Source, string Description);
+public sealed record LeftData(string Source, string Description);
 
 [JsonSourceGenerationOptions(PropertyNameCaseInsensitive = true, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(StackPathsRequest))]
@@ -117,4 +110,4 @@ internal sealed record LeftData(string Source, string Description);
 [JsonSerializable(typeof(StackSteps))]
 [JsonSerializable(typeof(StackCheck))]
 [JsonSerializable(typeof(VolumeRemoved))]
-internal sealed partial class StackJson : JsonSerializerContext;
+public sealed partial class StackJson : JsonSerializerContext;

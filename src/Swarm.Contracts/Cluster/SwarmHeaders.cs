@@ -1,16 +1,16 @@
 namespace Swarm.Api.Wire;
 
 /// <summary>The headers that extend Docker's responses.</summary>
-internal static class SwarmHeaders
+public static class SwarmHeaders
 {
     /// <summary>Has one percent-encoded sentence in each value, for routes whose responses have no body.</summary>
-    internal const string Warning = "Swarm-Warning";
+    public const string Warning = "Swarm-Warning";
 
     /// <summary>The identity and the generation of a volume's data, separated by a space.</summary>
-    internal const string Data = "Swarm-Data";
+    public const string Data = "Swarm-Data";
 
     /// <summary>Clients limit the size of the headers.</summary>
     private const int MaxWarnings = 20;
 
-    internal static string[] Encode(IEnumerable<string> warnings) => [.. warnings.Take(MaxWarnings).Select(Uri.EscapeDataString)];
+    public static string[] Encode(IEnumerable<string> warnings) => [.. warnings.Take(MaxWarnings).Select(Uri.EscapeDataString)];
 }

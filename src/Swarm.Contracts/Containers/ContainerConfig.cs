@@ -69,7 +69,7 @@ public sealed record ContainerCreateRequest : ContainerConfig
     public NetworkingConfig? NetworkingConfig { get; init; }
 
     /// <summary>Not in the API: the ports of a task, such as 8080:80/tcp, that obey the host's firewall. <c>null</c> means all.</summary>
-    internal IReadOnlyList<string>? GuardedPorts { get; init; }
+    public IReadOnlyList<string>? GuardedPorts { get; init; }
 }
 
 public sealed record EmptyObject;

@@ -34,4 +34,4 @@ public sealed record BuildCacheRecord
 }
 
 [JsonSerializable(typeof(DiskUsage))]
-internal sealed partial class DiskUsageJson : JsonSerializerContext;
+public sealed partial class DiskUsageJson : JsonSerializerContext;

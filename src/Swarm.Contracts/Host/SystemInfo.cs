@@ -174,4 +174,4 @@ public sealed record Peer
 [JsonSerializable(typeof(SystemVersion))]
 [JsonSerializable(typeof(IReadOnlyList<string>))]
 [JsonSerializable(typeof(SystemInfo))]
-internal sealed partial class SystemJson : JsonSerializerContext;
+public sealed partial class SystemJson : JsonSerializerContext;

@@ -115,7 +115,7 @@ public sealed record ProgressLine
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Error { get; init; }
 
-    internal static ProgressLine Failure(string message, int code = 0) =>
+    public static ProgressLine Failure(string message, int code = 0) =>
         new() { ErrorDetail = new ErrorDetail(message, code), Error = message };
 }
 
@@ -171,4 +171,4 @@ public sealed record SearchItem(
 [JsonSerializable(typeof(AuthResponse))]
 [JsonSerializable(typeof(List<SearchItem>))]
 [JsonSerializable(typeof(DistributionResponse))]
-internal sealed partial class ImageWireJson : JsonSerializerContext;
+public sealed partial class ImageWireJson : JsonSerializerContext;

@@ -117,4 +117,4 @@ public sealed record NetworksPruned([property: JsonIgnore(Condition = JsonIgnore
 [JsonSerializable(typeof(NetworkDisconnectRequest))]
 [JsonSerializable(typeof(NetworksPruned))]
 [JsonSerializable(typeof(IReadOnlyList<NetworkCheckResult>))]
-internal sealed partial class NetworkJson : JsonSerializerContext;
+public sealed partial class NetworkJson : JsonSerializerContext;

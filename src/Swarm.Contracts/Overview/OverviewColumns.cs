@@ -2,15 +2,15 @@ using static System.FormattableString;
 
 namespace Swarm.Api.Wire;
 
-internal sealed record OverviewColumn<TRow>(string Name, Func<TRow, string> Text);
+public sealed record OverviewColumn<TRow>(string Name, Func<TRow, string> Text);
 
 /// <summary>The columns of both `swarm top` and the web page. OverviewWriter in Swarm.Api computes their values.</summary>
 /// <param name="size">Formats bytes.</param>
 /// <param name="percent">Formats a share, or a number of busy CPUs.</param>
 /// <param name="unknown">Stands for a figure that was not measured.</param>
-internal sealed class OverviewColumns(Func<long, string> size, Func<double, string> percent, string unknown)
+public sealed class OverviewColumns(Func<long, string> size, Func<double, string> percent, string unknown)
 {
-    internal OverviewColumn<NodeOverview>[] Nodes =>
+    public OverviewColumn<NodeOverview>[] Nodes =>
         [
             new("Node", node => node.Hostname),
             new("Role", node => node.Role),
@@ -22,7 +22,7 @@ internal sealed class OverviewColumns(Func<long, string> size, Func<double, stri
             new("Note", node => node.Note),
         ];
 
-    internal OverviewColumn<ServiceOverview>[] Services =>
+    public OverviewColumn<ServiceOverview>[] Services =>
         [
             new("Service", service => service.Name),
             new("Replicas", service => $"{service.Running}/{service.Desired}" + (service.Scale.Length > 0 ? $" ({service.Scale})" : "")),
@@ -33,7 +33,7 @@ internal sealed class OverviewColumns(Func<long, string> size, Func<double, stri
             new("Note", service => service.Note),
         ];
 
-    internal OverviewColumn<ClusterVolume>[] Volumes =>
+    public OverviewColumn<ClusterVolume>[] Volumes =>
         [
             new("Volume", volume => volume.Name),
             new("Node", volume => volume.Node),
@@ -43,7 +43,7 @@ internal sealed class OverviewColumns(Func<long, string> size, Func<double, stri
             new("Note", volume => volume.Note),
         ];
 
-    internal OverviewColumn<TaskOverview>[] Tasks =>
+    public OverviewColumn<TaskOverview>[] Tasks =>
         [
             new("Task", task => task.Name),
             new("Node", task => task.Node.Length > 0 ? task.Node : unknown),
@@ -54,9 +54,9 @@ internal sealed class OverviewColumns(Func<long, string> size, Func<double, stri
             new("Note", task => task.Note),
         ];
 
-    internal string Percent(double? cpus) => cpus is { } value ? percent(value) : unknown;
+    public string Percent(double? cpus) => cpus is { } value ? percent(value) : unknown;
 
-    internal string Size(long? bytes) => bytes is { } value ? size(value) : unknown;
+    public string Size(long? bytes) => bytes is { } value ? size(value) : unknown;
 
     private string Reserved(NodeOverview node) =>
         node is { ReservedCpus: { } cpus, ReservedMemory: { } memory, TotalCpus: > 0, TotalMemory: > 0 }

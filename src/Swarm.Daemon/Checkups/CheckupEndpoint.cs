@@ -11,7 +11,7 @@ using Swarm.Rpc.Work;
 namespace Swarm.Daemon.Checkups;
 
 /// <summary>An extension of Docker's API. A manager checks all nodes, and any other engine checks its own machine.</summary>
-internal static class CheckupEndpoint
+public static class CheckupEndpoint
 {
     public const string Path = "/system/checkup";
 
@@ -54,4 +54,4 @@ internal static class CheckupEndpoint
 
 [JsonSourceGenerationOptions(UseStringEnumConverter = true)]
 [JsonSerializable(typeof(IReadOnlyList<NodeFindings>))]
-internal sealed partial class CheckupJson : JsonSerializerContext;
+public sealed partial class CheckupJson : JsonSerializerContext;

@@ -5,7 +5,7 @@ using Swarm.Rpc.Work;
 namespace Swarm.Daemon.Checkups;
 
 /// <summary>Finds running containers whose links another program has deleted.</summary>
-internal sealed class ContainerLinkCheck(ContainerEngine engine, BridgeNetworks networks)
+public sealed class ContainerLinkCheck(ContainerEngine engine, BridgeNetworks networks)
 {
     internal IEnumerable<Finding> Run() =>
         from container in engine.Containers.Where(one => one.State.IsRunning)

@@ -7,7 +7,7 @@ using Swarm.Rpc.Work;
 namespace Swarm.Daemon.Checkups;
 
 /// <summary>Names what takes the room on a disk that has little left. Volumes are not measured, because that can take minutes.</summary>
-internal sealed class DiskUse(ContainerEngine engine, BuildCache cache, RegistryStorage registry, string dataRoot)
+public sealed class DiskUse(ContainerEngine engine, BuildCache cache, RegistryStorage registry, string dataRoot)
 {
     /// <summary>A smaller share of the used space is not worth a remedy.</summary>
     private const int LargePercent = 20;

@@ -12,7 +12,7 @@ namespace Swarm.Daemon.Checkups;
 /// <param name="runtime">Name or path of the OCI runtime.</param>
 /// <param name="bridge">Name of the default bridge.</param>
 /// <param name="trial">`null` if no daemon runs.</param>
-internal sealed class NodeCheckup(string dataRoot, string runtime, string bridge, TrialContainer? trial, TimeProvider time)
+public sealed class NodeCheckup(string dataRoot, string runtime, string bridge, TrialContainer? trial, TimeProvider time)
 {
     /// <summary>Maximum time for connections and for nft.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(3);

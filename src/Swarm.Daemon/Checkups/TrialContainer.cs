@@ -14,7 +14,7 @@ namespace Swarm.Daemon.Checkups;
 /// Starts a container as a user would, and asks the kernel what it got. Versions do not tell this: a runtime may ignore a setting
 /// without an error.
 /// </summary>
-internal sealed class TrialContainer(ContainerEngine engine, IContainerNetwork network, TimeProvider time)
+public sealed class TrialContainer(ContainerEngine engine, IContainerNetwork network, TimeProvider time)
 {
     private const int Port = 80;
 

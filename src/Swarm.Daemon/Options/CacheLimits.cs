@@ -8,7 +8,7 @@ namespace Swarm.Daemon.Options;
 /// <summary>The key builder.gc of daemon.json. Like dockerd, it ignores the case of names, and those that it does not know.</summary>
 /// <param name="IsEnabled">Is <c>null</c> to follow the cluster's automatic cleanup.</param>
 /// <param name="Rules">Are <c>null</c> for the default share of the disk.</param>
-internal sealed record CacheLimits(bool? IsEnabled = null, IReadOnlyList<CacheRule>? Rules = null)
+public sealed record CacheLimits(bool? IsEnabled = null, IReadOnlyList<CacheRule>? Rules = null)
 {
     /// <exception cref="FlagException">A value is invalid.</exception>
     internal static CacheLimits Read(JsonElement builder)
@@ -85,7 +85,7 @@ internal sealed record CacheLimits(bool? IsEnabled = null, IReadOnlyList<CacheRu
 }
 
 /// <summary>A rule of builder.gc.policy.</summary>
-internal sealed record CacheRule(CachePrune Sizes)
+public sealed record CacheRule(CachePrune Sizes)
 {
     internal TimeSpan UnusedFor { get; init; }
 

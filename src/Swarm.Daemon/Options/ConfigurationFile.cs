@@ -8,7 +8,7 @@ namespace Swarm.Daemon.Options;
 /// Reads daemon.json. It has the same settings as the command line, some under other keys. Unknown keys are refused,
 /// and so are settings that are also given as flags, except those that merge.
 /// </summary>
-internal sealed class ConfigurationFile
+public sealed class ConfigurationFile
 {
     /// <summary>Bytes. Larger files are refused.</summary>
     private const int MaximumSize = 1 << 20;
@@ -64,7 +64,7 @@ internal sealed class ConfigurationFile
         }
     }
 
-    internal static ConfigurationFile Parse(string text, FlagValues commandLine)
+    public static ConfigurationFile Parse(string text, FlagValues commandLine)
     {
         var file = new ConfigurationFile();
         var root = JsonFile.Parse(text, "daemon.json");

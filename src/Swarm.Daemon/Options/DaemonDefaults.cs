@@ -3,7 +3,7 @@ namespace Swarm.Daemon.Options;
 /// <summary>Names, paths and other defaults that depend on how the daemon was invoked.</summary>
 /// <param name="ConfigFile">Read if it exists. `null` reads a file only if one is specified.</param>
 /// <param name="SocketGroup">Owner of the Unix sockets if the group exists. `null` leaves them to root.</param>
-internal sealed record DaemonDefaults(
+public sealed record DaemonDefaults(
     string Program,
     string DataRoot,
     string ExecRoot,

@@ -6,7 +6,7 @@ namespace Swarm.Daemon.Options;
 /// <summary>A flag of the daemon, and usually a key of its configuration file.</summary>
 /// <param name="Name">Name without the dashes.</param>
 /// <param name="Placeholder">Name of the value in the help. Empty for a bool.</param>
-internal sealed record DaemonFlag(string Name, FlagKind Kind, string Placeholder, string Help)
+public sealed record DaemonFlag(string Name, FlagKind Kind, string Placeholder, string Help)
 {
     /// <summary>One-letter form, or `null` if there is none.</summary>
     public char? Short { get; init; }

@@ -1,7 +1,7 @@
 namespace Swarm.Daemon.Options;
 
 /// <summary>All flags of dockerd 28 on Linux, and a few of Swarm's own.</summary>
-internal static class DaemonFlags
+public static class DaemonFlags
 {
     private const string NoContainerd = "has no effect: this daemon does not use containerd";
     private const string NoRealtime = "has no effect: real-time limits are not supported";

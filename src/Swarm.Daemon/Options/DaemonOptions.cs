@@ -116,7 +116,7 @@ public sealed record DaemonOptions
     public IReadOnlyList<string> Limitations { get; init; } = [];
 
     /// <summary>A sentence for each value of the configuration file that has no effect.</summary>
-    internal IReadOnlyList<string> IgnoredInFile { get; init; } = [];
+    public IReadOnlyList<string> IgnoredInFile { get; init; } = [];
 
     /// <summary>Reads the configuration again for a reload. The running daemon applies only the settings that it can change.</summary>
     public Func<DaemonOptions>? Reload { get; init; }

@@ -11,7 +11,7 @@ namespace Swarm.Daemon.Options;
 /// Combines the command line and the configuration file into options. Reports every error before the daemon changes
 /// anything.
 /// </summary>
-internal sealed class DaemonOptionsReader(DaemonDefaults defaults, FlagValues commandLine)
+public sealed class DaemonOptionsReader(DaemonDefaults defaults, FlagValues commandLine)
 {
     /// <exception cref="FlagException">The command line, the file or their combination is invalid.</exception>
     /// <exception cref="IOException">The specified configuration file cannot be read.</exception>

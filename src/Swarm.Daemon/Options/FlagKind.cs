@@ -1,7 +1,7 @@
 namespace Swarm.Daemon.Options;
 
 /// <summary>Type of a daemon flag's value, and the effect of repeating the flag.</summary>
-internal enum FlagKind
+public enum FlagKind
 {
     /// <summary>--flag or --flag=false. The next argument is never its value. The last one wins.</summary>
     Bool,

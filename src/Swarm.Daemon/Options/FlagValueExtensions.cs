@@ -5,7 +5,7 @@ using Swarm.Engine;
 namespace Swarm.Daemon.Options;
 
 /// <summary>Converts flag values to their types.</summary>
-internal static class FlagValueExtensions
+public static class FlagValueExtensions
 {
     public static string Text(this FlagValues values, string name, string defaultValue = "") => values.Last(name) ?? defaultValue;
 

@@ -1,7 +1,7 @@
 namespace Swarm.Daemon.Options;
 
 /// <summary>Given flags with their values as text, in order. The values are valid but not yet converted.</summary>
-internal sealed class FlagValues
+public sealed class FlagValues
 {
     private readonly Dictionary<string, List<string>> _values = [];
 

@@ -6,7 +6,7 @@ using Swarm.Registry;
 namespace Swarm.Daemon.Options;
 
 /// <summary>Reads the flags for registries and proxies.</summary>
-internal static class RegistrySettings
+public static class RegistrySettings
 {
     public static RegistryOptions Read(FlagValues values)
     {

@@ -4,7 +4,7 @@ namespace Swarm.Daemon.Options;
 
 /// <summary>An OCI runtime from the configuration file.</summary>
 /// <param name="Program">A path, or a name to search for.</param>
-internal sealed record RuntimeDefinition(string Program, IReadOnlyList<string> Arguments)
+public sealed record RuntimeDefinition(string Program, IReadOnlyList<string> Arguments)
 {
     /// <summary>containerd's shim for any OCI runtime. Its options name the runtime's binary, which is all that is needed here.</summary>
     private const string GenericShim = "io.containerd.runc.v2";

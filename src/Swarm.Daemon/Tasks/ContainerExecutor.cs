@@ -114,7 +114,7 @@ internal sealed class ContainerExecutor(
         }
     }
 
-    Task ITaskExecutor.WaitForReleaseAsync(SwarmTask task, CancellationToken cancellation) =>
+    public Task WaitForReleaseAsync(SwarmTask task, CancellationToken cancellation) =>
         WaitForHoldsAsync(task, HoldStage.Start, task.Id, isOver: () => false, cancellation);
 
     public async Task<ContainerStatus> StartAsync(SwarmTask task, CancellationToken cancellation)

@@ -6,7 +6,7 @@ using Swarm.Rpc.Work;
 namespace Swarm.Daemon.Tasks;
 
 /// <summary>Converts between the byte streams of an exec and the messages exchanged with a client on another node.</summary>
-internal sealed class ExecStream : ConnectionStream
+public sealed class ExecStream : ConnectionStream
 {
     /// <summary>Maximum number of queued chunks per direction. The sender then waits.</summary>
     private const int MaxQueued = 8;

@@ -15,5 +15,5 @@ public sealed record BindFolder(string Folder, string Path, bool IsReadOnly)
     public override string ToString() => $"{Folder}:{Path}{(IsReadOnly ? ":ro" : "")}";
 
     /// <summary>Returns the path without a trailing slash, and without parts such as `..`.</summary>
-    internal static string Normal(string path) => System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path));
+    public static string Normal(string path) => System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path));
 }

@@ -6,7 +6,7 @@ namespace Swarm.Engine.Configuration;
 /// <summary>Leads bind mounts of Docker's socket and directories to this engine's, unless the machine also has a Docker.</summary>
 /// <param name="Socket">The socket for containers.</param>
 /// <param name="IsGuest">Whether this is a node of a lab, whose containers must not get the engines of the machine.</param>
-internal sealed record DockerPaths(string Socket, string DataRoot, bool IsGuest)
+public sealed record DockerPaths(string Socket, string DataRoot, bool IsGuest)
 {
     private const string Root = "/var/lib/docker";
     private static readonly string[] DockerSockets = ["/run/docker.sock", "/var/run/docker.sock"];
@@ -14,10 +14,10 @@ internal sealed record DockerPaths(string Socket, string DataRoot, bool IsGuest)
     private static readonly string[] Folders = [$"{Root}/volumes", $"{Root}/containers"];
 
     /// <summary>The sockets on which this engine listens for the machine's users.</summary>
-    internal IReadOnlyList<string> Listeners { get; init; } = [];
+    public IReadOnlyList<string> Listeners { get; init; } = [];
 
     /// <summary>The socket for containers that only read, if there is one.</summary>
-    internal string? ReadSocket { get; init; }
+    public string? ReadSocket { get; init; }
 
     /// <summary>Returns what a normalized path stands for, or <c>null</c> if it stands for itself.</summary>
     internal string? Find(string path)
@@ -36,7 +36,7 @@ internal sealed record DockerPaths(string Socket, string DataRoot, bool IsGuest)
     }
 
     /// <summary>Empty directories do not count, because earlier deployments have created them.</summary>
-    internal bool IsOfDocker(string path)
+    public bool IsOfDocker(string path)
     {
         if (IsGuest)
         {
@@ -54,7 +54,7 @@ internal sealed record DockerPaths(string Socket, string DataRoot, bool IsGuest)
     }
 
     /// <summary>Also recognizes links. It compares names first, because a look at any other path could hang.</summary>
-    internal bool IsOwnSocket(string path) =>
+    public bool IsOwnSocket(string path) =>
         Listeners.Contains(path)
         || path == ReadSocket
         || (
@@ -72,7 +72,7 @@ internal sealed record DockerPaths(string Socket, string DataRoot, bool IsGuest)
         select Path.GetRelativePath(folder, socket);
 
     /// <summary>Returns whether a normalized path shows the state of a whole engine, as the agents of dashboards want it.</summary>
-    internal bool IsEngineState(string path) =>
+    public bool IsEngineState(string path) =>
         path == Root || Folders.Contains(path) || path == DataRoot || Folders.Any(folder => path == DataRoot + folder[Root.Length..]);
 
     private static bool IsInRoot(string path) =>

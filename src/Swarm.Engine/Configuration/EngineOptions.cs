@@ -44,7 +44,7 @@ public sealed record EngineOptions
     /// <summary>Folders that bind mounts find at another path.</summary>
     public IReadOnlyList<BindFolder> BindFolders { get; init; } = [];
 
-    internal DockerPaths? DockerPaths { get; init; }
+    public DockerPaths? DockerPaths { get; init; }
 
     public static IReadOnlyList<string> DefaultCdiFolders { get; } = ["/etc/cdi", "/var/run/cdi"];
 

@@ -5,7 +5,7 @@ using Swarm.Engine.Records;
 namespace Swarm.Engine.Containers;
 
 /// <summary>Finds the sources of bind mounts in the engine's <see cref="BindFolder"/>s and <see cref="DockerPaths"/>.</summary>
-internal sealed class BindSources(IReadOnlyList<BindFolder> folders, DockerPaths? docker = null)
+public sealed class BindSources(IReadOnlyList<BindFolder> folders, DockerPaths? docker = null)
 {
     /// <summary>Replaces the sources of bind mounts that stand for other paths.</summary>
     public HostConfig Apply(HostConfig host) =>

@@ -114,7 +114,7 @@ public sealed class Container
     /// <summary>The sum of all freezes so far. Timers subtract it, because a standby freezes a container again and again.</summary>
     internal TimeSpan FrozenTime => Freeze?.Total ?? TimeSpan.Zero;
 
-    internal bool Removing { get; set; }
+    public bool Removing { get; set; }
 
     /// <summary>
     /// Whether a user is restarting the container. The end of this run then does not remove a container with `--rm`.

@@ -11,7 +11,7 @@ namespace Swarm.Engine.Containers;
 
 public sealed partial class ContainerEngine
 {
-    internal BindSources BindSources => new(_options.BindFolders, _options.DockerPaths);
+    public BindSources BindSources => new(_options.BindFolders, _options.DockerPaths);
 
     /// <summary>
     /// Creates a container, which is durable when this returns. After a crash, the next daemon removes a partially

@@ -168,11 +168,11 @@ public sealed partial class ContainerEngine : IAsyncDisposable
     public ExecEngine Execs { get; }
     public VolumeStore Volumes { get; }
 
-    internal VolumeMoments VolumeMoments { get; }
+    public VolumeMoments VolumeMoments { get; }
 
-    internal VolumeExporter VolumeExporter { get; }
+    public VolumeExporter VolumeExporter { get; }
 
-    internal DataFills Fills { get; }
+    public DataFills Fills { get; }
     public VolumeUsers VolumeUsers { get; }
     public VolumeArchives VolumeArchives { get; }
     public EventBus Events { get; }

@@ -4,7 +4,7 @@ using Swarm.Images;
 namespace Swarm.Engine.Containers;
 
 /// <summary>Finds containers by id and by name. A name is in use once it is reserved, before the container exists.</summary>
-internal sealed class ContainerIndex
+public sealed class ContainerIndex
 {
     private readonly Lock _lock = new();
     private ImmutableDictionary<string, Container> _byId = ImmutableDictionary<string, Container>.Empty;

@@ -121,7 +121,7 @@ public sealed class ContainerNetworking
         );
 
     /// <summary>Disconnects a running container from the selected networks, whether they still exist or not.</summary>
-    internal Task LeaveAsync(Container container, Func<string, bool> isSelected, CancellationToken cancellation) =>
+    public Task LeaveAsync(Container container, Func<string, bool> isSelected, CancellationToken cancellation) =>
         container.Mailbox.RunAsync(async () =>
         {
             foreach (var (name, id) in NetworksOf(container).Where(network => isSelected(network.Id)))

@@ -12,7 +12,7 @@ namespace Swarm.Engine.Containers;
 /// ID-json.log}. A container exists from the rename of .creating-ID to ID until the rename of ID to .removing-ID. The
 /// next start of the daemon removes folders with these prefixes.
 /// </summary>
-public sealed class ContainerStore
+internal sealed class ContainerStore
 {
     private const string ConfigName = "config.json",
         SpareName = "record.json",

@@ -6,17 +6,17 @@ namespace Swarm.Engine.Containers;
 /// <summary>A volume or a path of this node that is to get the content of a backup.</summary>
 /// <param name="DataId">The identity of the data in the backup, or empty.</param>
 /// <param name="NeedsDevice">Whether the backup is of a volume with driver options, for which a plain directory must not stand in.</param>
-internal sealed record FillTarget(string Name, Dictionary<string, string> Labels, string DataId, bool NeedsDevice);
+public sealed record FillTarget(string Name, Dictionary<string, string> Labels, string DataId, bool NeedsDevice);
 
 /// <summary>Restores volumes and paths that have no files. Blocking.</summary>
-internal sealed class DataFills(VolumeStore volumes, VolumeArchives archives, DataWriters writers)
+public sealed class DataFills(VolumeStore volumes, VolumeArchives archives, DataWriters writers)
 {
     private readonly KeyedLock _locks = new();
 
     /// <summary>Returns false, and changes nothing, if the target has files.</summary>
     /// <param name="archive"><c>null</c> to only ask.</param>
     /// <exception cref="EngineException">409: the target is in use, or lacks its device. 400: the archive is corrupt.</exception>
-    internal bool TryFill(FillTarget target, Stream? archive, CancellationToken cancellation)
+    public bool TryFill(FillTarget target, Stream? archive, CancellationToken cancellation)
     {
         var name = target.Name;
         var path = HostPath.IsPath(name) ? writers.PathOf(name) : null;

@@ -5,7 +5,7 @@ using Swarm.Engine.Volumes;
 namespace Swarm.Engine.Containers;
 
 /// <summary>Finds the containers that can change a volume or a path of the machine. The name of a path starts with a slash.</summary>
-internal sealed class DataWriters(EngineOptions options, VolumeStore volumes, ContainerIndex index)
+public sealed class DataWriters(EngineOptions options, VolumeStore volumes, ContainerIndex index)
 {
     private readonly BindSources _sources = new(options.BindFolders, options.DockerPaths);
 

@@ -32,7 +32,7 @@ public sealed class ExecProcess(string id, string containerId, DateTimeOffset? c
     internal bool IsLost { get; set; }
 
     /// <summary>Whether a client has started it.</summary>
-    internal bool IsClaimed => Volatile.Read(ref _claimed) != 0;
+    public bool IsClaimed => Volatile.Read(ref _claimed) != 0;
 
     /// <summary>Returns `false` if a client has already started it.</summary>
     internal bool TryClaim() => Interlocked.Exchange(ref _claimed, 1) == 0;

@@ -3,9 +3,9 @@ using System.Text.RegularExpressions;
 namespace Swarm.Engine.Containers;
 
 /// <summary>Translates what Go's regular expressions (RE2) write differently from those of .NET.</summary>
-internal static partial class GoPattern
+public static partial class GoPattern
 {
-    internal static string Translate(string pattern) =>
+    public static string Translate(string pattern) =>
         Token()
             .Replace(pattern, token => token.Groups["quoted"] is { Success: true } quoted ? Regex.Escape(quoted.Value) : Of(token.Value));
 

@@ -61,7 +61,7 @@ public sealed record NetworkIdentity(string Id, string Name, string Driver, bool
     private const int ShortIdLength = 12;
 
     /// <summary>Returns whether the network was found by a prefix of its id that is short enough to match by chance.</summary>
-    internal bool IsGuessFor(string input) => input != Name && input.Length < ShortIdLength;
+    public bool IsGuessFor(string input) => input != Name && input.Length < ShortIdLength;
 }
 
 /// <param name="Name">Name of the container.</param>
@@ -91,7 +91,7 @@ public sealed record NetworkRequest(
     public string Stack { get; init; } = "";
 
     /// <summary>The container runs already, and the daemon is still starting, so it cannot ask the managers.</summary>
-    internal bool IsAdoption { get; init; }
+    public bool IsAdoption { get; init; }
 }
 
 /// <param name="Network">Name or id of the network.</param>
@@ -125,7 +125,7 @@ public sealed record PublishedPort(string Protocol, int ContainerPort, IPAddress
     public int LastHostPort { get; init; }
 
     /// <summary>Whether the host's firewall must admit its clients.</summary>
-    internal bool IsGuarded { get; init; }
+    public bool IsGuarded { get; init; }
 }
 
 /// <param name="NamespacePath">Path of the network namespace, for setns(2).</param>

@@ -9,7 +9,7 @@ namespace Swarm.Engine.Containers;
 /// <summary>
 /// Resolves the Binds, Mounts, Tmpfs and Volumes of a request. It creates nothing, and returns the volumes to create.
 /// </summary>
-internal static class MountResolution
+public static class MountResolution
 {
     /// <summary>Options without a value, see mount(8) and tmpfs(5).</summary>
     private static readonly HashSet<string> TmpfsFlags =

@@ -6,19 +6,19 @@ namespace Swarm.Engine.Containers;
 /// <summary>What an export of volumes is asked for.</summary>
 /// <param name="Names">Volumes, and paths of the machine. Several give a stream with a part for each.</param>
 /// <param name="ListsChanges">Whether the block of <see cref="ChangedFiles"/> follows each archive.</param>
-internal sealed record ExportRequest(IReadOnlyList<string> Names, bool Pause, TimeSpan? PauseLimit, bool IsSparse, bool ListsChanges)
+public sealed record ExportRequest(IReadOnlyList<string> Names, bool Pause, TimeSpan? PauseLimit, bool IsSparse, bool ListsChanges)
 {
     /// <summary>Whether an export with a freeze begins with a <see cref="FreezeReport"/>.</summary>
-    internal bool ReportsFreeze { get; init; }
+    public bool ReportsFreeze { get; init; }
 
-    internal IReadOnlyList<string> Volumes => [.. Names.Where(name => !HostPath.IsPath(name))];
+    public IReadOnlyList<string> Volumes => [.. Names.Where(name => !HostPath.IsPath(name))];
 }
 
 /// <summary>
 /// Writes volumes as archives, for backups. If they must be of one moment, it reads copies, so that the freeze depends neither on the
 /// receiver nor on the files that do not change. Blocking.
 /// </summary>
-internal sealed class VolumeExporter(
+public sealed class VolumeExporter(
     VolumeStore volumes,
     VolumeArchives archives,
     VolumeMoments moments,
@@ -27,7 +27,7 @@ internal sealed class VolumeExporter(
 )
 {
     /// <summary>Each write wakes threads here and in the receiver, which costs more than copying its bytes.</summary>
-    internal const int WriteSize = 1 << 20;
+    public const int WriteSize = 1 << 20;
 
     private const string Purpose = "a backup";
 
@@ -35,7 +35,7 @@ internal sealed class VolumeExporter(
     private static readonly TimeSpan OldCopiesInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RoomCheck = TimeSpan.FromMilliseconds(250);
 
-    internal void Export(ExportRequest request, Stream output, CancellationToken cancellation)
+    public void Export(ExportRequest request, Stream output, CancellationToken cancellation)
     {
         // An error can have a status only before the first byte.
         foreach (var name in request.Volumes)
@@ -60,7 +60,7 @@ internal sealed class VolumeExporter(
     }
 
     /// <summary>Deletes old copies at the daemon's start, and later too, because a volume's disk may be mounted afterwards.</summary>
-    internal async Task DeleteOldCopiesAsync(CancellationToken cancellation)
+    public async Task DeleteOldCopiesAsync(CancellationToken cancellation)
     {
         while (true)
         {

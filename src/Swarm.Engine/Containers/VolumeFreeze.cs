@@ -5,13 +5,7 @@ namespace Swarm.Engine.Containers;
 
 /// <summary>One freeze of the containers of some volumes, which ends at its deadline whatever its reader does.</summary>
 /// <param name="purpose">Such as "a backup".</param>
-internal sealed class VolumeFreeze(
-    ContainerFreezer freezer,
-    IReadOnlyList<string> volumes,
-    string purpose,
-    TimeSpan limit,
-    TimeProvider time
-)
+public sealed class VolumeFreeze(ContainerFreezer freezer, IReadOnlyList<string> volumes, string purpose, TimeSpan limit, TimeProvider time)
 {
     /// <summary>The time for which the receiver may take nothing.</summary>
     internal static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(15);
@@ -23,15 +17,15 @@ internal sealed class VolumeFreeze(
 
     private long _writingSince = NotWriting;
 
-    internal string Volumes { get; } = string.Join(", ", volumes);
+    public string Volumes { get; } = string.Join(", ", volumes);
 
-    internal string Purpose => purpose;
+    public string Purpose => purpose;
 
     /// <summary>Is called when the containers are frozen.</summary>
-    internal required Action<VolumeFreeze> Began { get; init; }
+    public required Action<VolumeFreeze> Began { get; init; }
 
     /// <summary>Is called when they run again, with the reason if that was before the end of the work.</summary>
-    internal required Action<VolumeFreeze, string?> Ended { get; init; }
+    public required Action<VolumeFreeze, string?> Ended { get; init; }
 
     /// <summary>Runs blocking work on another thread while the containers are frozen.</summary>
     /// <exception cref="EngineException">500: the freeze has ended first, so what was written is not of one moment.</exception>

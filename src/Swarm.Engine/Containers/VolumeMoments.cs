@@ -4,16 +4,16 @@ using Swarm.Images;
 namespace Swarm.Engine.Containers;
 
 /// <summary>Reads several volumes as they are at one moment, for backups and standby copies. Blocking.</summary>
-internal sealed class VolumeMoments(VolumeStore volumes, ContainerFreezer freezer, TimeProvider time)
+public sealed class VolumeMoments(VolumeStore volumes, ContainerFreezer freezer, TimeProvider time)
 {
     /// <inheritdoc cref="VolumeFreeze.Began"/>
-    internal event Action<VolumeFreeze>? Began;
+    public event Action<VolumeFreeze>? Began;
 
     /// <inheritdoc cref="VolumeFreeze.Ended"/>
-    internal event Action<VolumeFreeze, string?>? Ended;
+    public event Action<VolumeFreeze, string?>? Ended;
 
     /// <summary>Reads a manifest for each volume, and writes what it lacks. An empty part at the end confirms the freeze.</summary>
-    internal void Send(IReadOnlyList<string> names, TimeSpan limit, Stream manifests, Stream changes, CancellationToken cancellation)
+    public void Send(IReadOnlyList<string> names, TimeSpan limit, Stream manifests, Stream changes, CancellationToken cancellation)
     {
         Freeze(names, "the standby copy", limit, changes, SendAll, cancellation);
         StreamParts.Write(changes, static _ => { });
@@ -31,7 +31,7 @@ internal sealed class VolumeMoments(VolumeStore volumes, ContainerFreezer freeze
 
     /// <summary>Reads a manifest, and writes what it lacks of a volume whose containers keep running.</summary>
     /// <param name="limit">The time for which they may be frozen, so that their writes in progress can end.</param>
-    internal void SendLive(string name, TimeSpan limit, Stream manifest, Stream changes, CancellationToken cancellation) =>
+    public void SendLive(string name, TimeSpan limit, Stream manifest, Stream changes, CancellationToken cancellation) =>
         volumes.Send(name, manifest, changes, () => TryAwaitWrites(name, limit, cancellation), cancellation);
 
     /// <summary>Freezes the containers of a volume only until their writes in progress have ended.</summary>

@@ -56,7 +56,7 @@ public sealed class VolumeUsers
 
     /// <summary>Removes a volume without asking whether a service needs it.</summary>
     /// <exception cref="EngineException">409: it is in use.</exception>
-    internal void Remove(string name, Func<Container, bool> isFormerUser)
+    public void Remove(string name, Func<Container, bool> isFormerUser)
     {
         List<string> users = [];
         if (!_volumes.TryRemove(name, IsUnused))

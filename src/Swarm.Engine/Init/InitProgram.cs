@@ -7,7 +7,7 @@ namespace Swarm.Engine.Init;
 /// Finds the program that runs as pid 1 in containers with --init: the host's docker-init, or else the built-in one,
 /// which is extracted to the data root.
 /// </summary>
-internal static class InitProgram
+public static class InitProgram
 {
     private const string Resource = "docker-init";
     private const UnixFileMode Executable = (UnixFileMode)0b111_101_101;

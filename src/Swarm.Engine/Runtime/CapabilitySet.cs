@@ -7,7 +7,7 @@ namespace Swarm.Engine.Runtime;
 /// <summary>
 /// Computes the capabilities(7) of a container from the defaults and its options, limited to those of the daemon.
 /// </summary>
-public static class CapabilitySet
+internal static class CapabilitySet
 {
     private const string Prefix = "CAP_",
         All = "ALL";

@@ -7,7 +7,7 @@ using Swarm.Linux;
 namespace Swarm.Engine.Runtime;
 
 /// <summary>Calls the OCI runtime for everything except starting processes, which the shims do.</summary>
-public sealed class OciRuntime(EngineOptions options, RuntimeThread thread)
+internal sealed class OciRuntime(EngineOptions options, RuntimeThread thread)
 {
     private static readonly string[] Environment = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"];
     private readonly ConcurrentDictionary<string, (FileVersion File, RuntimeRelease Release)> _releases = [];

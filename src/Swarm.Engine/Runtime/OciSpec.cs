@@ -7,7 +7,7 @@ namespace Swarm.Engine.Runtime;
 /// The configuration of a container for the OCI runtime, config.json (OCI runtime specification 1.0, config.md and
 /// config-linux.md), with the fields that the engine sets.
 /// </summary>
-public sealed record OciSpec
+internal sealed record OciSpec
 {
     public string OciVersion { get; init; } = "1.0.2";
     public required OciProcess Process { get; init; }
@@ -20,7 +20,7 @@ public sealed record OciSpec
     public IReadOnlyDictionary<string, string>? Annotations { get; init; }
 }
 
-public sealed record OciProcess
+internal sealed record OciProcess
 {
     public bool Terminal { get; init; }
     public OciConsoleSize? ConsoleSize { get; init; }
@@ -35,15 +35,15 @@ public sealed record OciProcess
     public string? ApparmorProfile { get; init; }
 }
 
-public sealed record OciConsoleSize(int Height, int Width);
+internal sealed record OciConsoleSize(int Height, int Width);
 
-public sealed record OciCapabilities(IReadOnlyList<string> Bounding, IReadOnlyList<string> Effective, IReadOnlyList<string> Permitted);
+internal sealed record OciCapabilities(IReadOnlyList<string> Bounding, IReadOnlyList<string> Effective, IReadOnlyList<string> Permitted);
 
-public sealed record OciRlimit(string Type, ulong Hard, ulong Soft);
+internal sealed record OciRlimit(string Type, ulong Hard, ulong Soft);
 
-public sealed record OciRoot(string Path, bool Readonly);
+internal sealed record OciRoot(string Path, bool Readonly);
 
-public sealed record OciHooks
+internal sealed record OciHooks
 {
     public IReadOnlyList<OciHook>? Prestart { get; init; }
     public IReadOnlyList<OciHook>? CreateRuntime { get; init; }
@@ -54,11 +54,11 @@ public sealed record OciHooks
 }
 
 /// <param name="Timeout">In seconds.</param>
-public sealed record OciHook(string Path, IReadOnlyList<string>? Args, IReadOnlyList<string>? Env, int? Timeout);
+internal sealed record OciHook(string Path, IReadOnlyList<string>? Args, IReadOnlyList<string>? Env, int? Timeout);
 
-public sealed record OciMount(string Destination, string Type, string Source, IReadOnlyList<string> Options);
+internal sealed record OciMount(string Destination, string Type, string Source, IReadOnlyList<string> Options);
 
-public sealed record OciLinux
+internal sealed record OciLinux
 {
     public required string CgroupsPath { get; init; }
     public required IReadOnlyList<OciNamespace> Namespaces { get; init; }
@@ -74,17 +74,17 @@ public sealed record OciLinux
 }
 
 /// <param name="Type">"c", "b" or "p".</param>
-public sealed record OciDevice(string Path, string Type, long Major, long Minor, int FileMode, uint Uid, uint Gid);
+internal sealed record OciDevice(string Path, string Type, long Major, long Minor, int FileMode, uint Uid, uint Gid);
 
-public sealed record OciIdMapping(
+internal sealed record OciIdMapping(
     [property: JsonPropertyName("containerID")] uint ContainerId,
     [property: JsonPropertyName("hostID")] uint HostId,
     uint Size
 );
 
-public sealed record OciNamespace(string Type, string? Path = null);
+internal sealed record OciNamespace(string Type, string? Path = null);
 
-public sealed record OciResources
+internal sealed record OciResources
 {
     public required IReadOnlyList<OciDeviceRule>? Devices { get; init; }
     public OciMemory? Memory { get; init; }
@@ -95,7 +95,7 @@ public sealed record OciResources
     public OciBlockIo? BlockIo { get; init; }
 }
 
-public sealed record OciBlockIo
+internal sealed record OciBlockIo
 {
     public int? Weight { get; init; }
     public IReadOnlyList<OciWeightDevice>? WeightDevice { get; init; }
@@ -109,13 +109,13 @@ public sealed record OciBlockIo
     public IReadOnlyList<OciThrottleDevice>? ThrottleWriteIopsDevice { get; init; }
 }
 
-public sealed record OciWeightDevice(long Major, long Minor, int Weight);
+internal sealed record OciWeightDevice(long Major, long Minor, int Weight);
 
-public sealed record OciThrottleDevice(long Major, long Minor, ulong Rate);
+internal sealed record OciThrottleDevice(long Major, long Minor, ulong Rate);
 
-public sealed record OciDeviceRule(bool Allow, string? Type, long? Major, long? Minor, string Access);
+internal sealed record OciDeviceRule(bool Allow, string? Type, long? Major, long? Minor, string Access);
 
-public sealed record OciMemory
+internal sealed record OciMemory
 {
     public long? Limit { get; init; }
     public long? Swap { get; init; }
@@ -126,7 +126,7 @@ public sealed record OciMemory
     public bool? DisableOomKiller { get; init; }
 }
 
-public sealed record OciCpu
+internal sealed record OciCpu
 {
     public ulong? Shares { get; init; }
     public long? Quota { get; init; }
@@ -137,18 +137,18 @@ public sealed record OciCpu
     public string? Mems { get; init; }
 }
 
-public sealed record OciPids(long Limit);
+internal sealed record OciPids(long Limit);
 
-public sealed record OciSeccomp(
+internal sealed record OciSeccomp(
     string DefaultAction,
     int? DefaultErrnoRet,
     IReadOnlyList<string> Architectures,
     IReadOnlyList<OciSyscall> Syscalls
 );
 
-public sealed record OciSyscall(IReadOnlyList<string> Names, string Action, int? ErrnoRet, IReadOnlyList<OciSyscallArgument>? Args);
+internal sealed record OciSyscall(IReadOnlyList<string> Names, string Action, int? ErrnoRet, IReadOnlyList<OciSyscallArgument>? Args);
 
-public sealed record OciSyscallArgument(uint Index, ulong Value, ulong ValueTwo, string Op);
+internal sealed record OciSyscallArgument(uint Index, ulong Value, ulong ValueTwo, string Op);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,

@@ -6,7 +6,7 @@ namespace Swarm.Engine.Runtime;
 /// <summary>Docker's error and exit code for a process that the runtime could not start.</summary>
 /// <param name="Status">HTTP status.</param>
 /// <param name="ExitCode">127 if the program does not exist, 126 if it cannot be executed, otherwise 128.</param>
-public sealed partial record RuntimeFailure(int Status, int ExitCode, string Message)
+internal sealed partial record RuntimeFailure(int Status, int ExitCode, string Message)
 {
     private const string CreatePrefix = "failed to create task for container: failed to create shim task: OCI runtime create failed: ";
     private const string ExecPrefix = "OCI runtime exec failed: exec failed: ";

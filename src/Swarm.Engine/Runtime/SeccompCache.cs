@@ -11,7 +11,7 @@ namespace Swarm.Engine.Runtime;
 /// their runtime can take it (<see cref="RuntimeRelease.TakesCompiledSeccomp"/>).
 /// </summary>
 /// <param name="notKept">Called when a filter cannot be stored, which only makes later starts slower.</param>
-public sealed class SeccompCache(string folder, string runtimeState, Action<IOException> notKept)
+internal sealed class SeccompCache(string folder, string runtimeState, Action<IOException> notKept)
 {
     public const string Annotation = "run.oci.seccomp_bpf_data";
     private const string RuntimeFile = "seccomp.bpf";

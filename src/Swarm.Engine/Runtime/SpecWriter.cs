@@ -15,7 +15,7 @@ namespace Swarm.Engine.Runtime;
 /// <param name="NetworkNamespace">Path of the network namespace to join; empty for the host's.</param>
 /// <param name="FileMounts">Files that the engine provides, such as hosts, hostname and resolv.conf: destination,
 /// source, read-only.</param>
-public sealed record SpecInput(
+internal sealed record SpecInput(
     ContainerRecord Container,
     string Rootfs,
     string Hostname,
@@ -49,7 +49,7 @@ public sealed record SpecInput(
 }
 
 /// <summary>Writes the OCI configuration of a container.</summary>
-public sealed class SpecWriter(EngineOptions options, CgroupLayout cgroups, SeccompCache seccomp)
+internal sealed class SpecWriter(EngineOptions options, CgroupLayout cgroups, SeccompCache seccomp)
 {
     private const long DefaultShmSize = 64 << 20;
     private const string InitPath = "/sbin/docker-init";

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Swarm.Engine.Security;
 
 /// <summary>Capabilities of root in an unprivileged container (capabilities(7)): the same fourteen as in Docker.</summary>
-public static class DefaultCapabilities
+internal static class DefaultCapabilities
 {
     public static ImmutableSortedSet<string> Names { get; } =
         ImmutableSortedSet.Create(

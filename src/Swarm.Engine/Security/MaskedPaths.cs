@@ -6,7 +6,7 @@ namespace Swarm.Engine.Security;
 /// Paths in /proc and /sys that are hidden from unprivileged containers (OCI `linux.maskedPaths`). They expose
 /// information about the host or other containers and are not namespaced. The runtime skips paths that do not exist.
 /// </summary>
-public static class MaskedPaths
+internal static class MaskedPaths
 {
     public static ImmutableArray<string> Default { get; } =
     [

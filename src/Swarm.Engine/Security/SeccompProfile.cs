@@ -7,7 +7,7 @@ namespace Swarm.Engine.Security;
 /// The system calls that a container may make: `linux.seccomp` of the OCI runtime specification (config-linux.md,
 /// "Seccomp"). Calls without a matching rule fail with <see cref="DefaultErrnoRet"/>.
 /// </summary>
-public sealed record SeccompProfile
+internal sealed record SeccompProfile
 {
     public const string ActionErrno = "SCMP_ACT_ERRNO";
     public const string ActionAllow = "SCMP_ACT_ALLOW";
@@ -99,7 +99,7 @@ public sealed record SeccompProfile
 
 /// <param name="ErrnoRet">Only for <see cref="SeccompProfile.ActionErrno"/>; <c>null</c> for the default of the profile.</param>
 /// <param name="Arguments">Conditions, all of which must match.</param>
-public sealed record SeccompRule(ImmutableArray<string> Names, string Action, int? ErrnoRet, ImmutableArray<SeccompArgument> Arguments)
+internal sealed record SeccompRule(ImmutableArray<string> Names, string Action, int? ErrnoRet, ImmutableArray<SeccompArgument> Arguments)
 {
     public static SeccompRule Allow(ImmutableArray<string> names, params ReadOnlySpan<SeccompArgument> arguments) =>
         new(names, SeccompProfile.ActionAllow, null, [.. arguments]);
@@ -109,7 +109,7 @@ public sealed record SeccompRule(ImmutableArray<string> Names, string Action, in
 /// <param name="Index">Argument index, 0 to 5.</param>
 /// <param name="Value">The value to compare with; for <see cref="MaskedEqual"/>, the mask.</param>
 /// <param name="ValueTwo">The value to compare the masked argument with.</param>
-public sealed record SeccompArgument(uint Index, ulong Value, ulong ValueTwo, string Operation)
+internal sealed record SeccompArgument(uint Index, ulong Value, ulong ValueTwo, string Operation)
 {
     public const string Equal = "SCMP_CMP_EQ";
     public const string NotEqual = "SCMP_CMP_NE";

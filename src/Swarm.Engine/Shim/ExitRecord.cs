@@ -8,7 +8,7 @@ namespace Swarm.Engine.Shim;
 /// The exit of a process. The shim writes the JSON itself, to keep the memory of a serializer out of every shim.
 /// </summary>
 /// <param name="Signal">The signal that killed the process, or 0.</param>
-public sealed record ExitRecord(int ExitCode, int Signal, bool OomKilled, DateTimeOffset FinishedAt)
+internal sealed record ExitRecord(int ExitCode, int Signal, bool OomKilled, DateTimeOffset FinishedAt)
 {
     private const int UnknownExitCode = 255;
 

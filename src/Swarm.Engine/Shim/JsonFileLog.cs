@@ -13,7 +13,7 @@ namespace Swarm.Engine.Shim;
 /// </summary>
 /// <param name="attributes">JSON object that is added to each record; empty for none.</param>
 /// <param name="compression">`null` to keep rotated files uncompressed.</param>
-public sealed class JsonFileLog(
+internal sealed class JsonFileLog(
     string path,
     long maximumSize,
     int maximumFiles,

@@ -4,7 +4,7 @@ using System.Text;
 namespace Swarm.Engine.Shim;
 
 /// <summary>Splits an output stream into log records: lines, and pieces of 16 KB of longer lines.</summary>
-public sealed class LineSplitter(JsonFileLog log, ShimFrameKind stream)
+internal sealed class LineSplitter(JsonFileLog log, ShimFrameKind stream)
 {
     /// <summary>Docker's maximum length of a record.</summary>
     public const int MaximumLine = 16 * 1024;

@@ -8,7 +8,7 @@ namespace Swarm.Engine.Shim;
 /// ignore.
 /// </summary>
 /// <param name="program">Path of gzip(1).</param>
-public sealed class LogCompression(string program)
+internal sealed class LogCompression(string program)
 {
     public const string Extension = ".gz";
     private int _pid;

@@ -6,13 +6,13 @@ namespace Swarm.Engine.Shim;
 
 /// <summary>A received frame. Its memory is valid until the next read.</summary>
 /// <param name="Whole">Header and payload.</param>
-public readonly record struct ReceivedFrame(ShimFrameKind Kind, ReadOnlyMemory<byte> Payload, ReadOnlyMemory<byte> Whole);
+internal readonly record struct ReceivedFrame(ShimFrameKind Kind, ReadOnlyMemory<byte> Payload, ReadOnlyMemory<byte> Whole);
 
 /// <summary>
 /// The daemon's connection to a shim. Only one caller may read at a time. Several may write, because each frame is sent
 /// at once.
 /// </summary>
-public sealed class ShimConnection(Socket socket) : IDisposable
+internal sealed class ShimConnection(Socket socket) : IDisposable
 {
     // Starts small, because most connections only wait for the exit. The buffer grows for those that receive output.
     private byte[] _buffer = new byte[256];

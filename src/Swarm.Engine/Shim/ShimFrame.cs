@@ -56,7 +56,7 @@ public enum ShimFrameKind : byte
 
 /// <summary>The frames that a client sends and wants to receive.</summary>
 [Flags]
-public enum ShimInterest : byte
+internal enum ShimInterest : byte
 {
     None = 0,
     Stdin = 1,

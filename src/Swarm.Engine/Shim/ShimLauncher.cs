@@ -10,7 +10,7 @@ namespace Swarm.Engine.Shim;
 /// Starts shims. Each runs in its own session and outlives the daemon. An idle shim is kept ready for the next
 /// container, because most of the time would otherwise be spent on starting a .NET program.
 /// </summary>
-public sealed class ShimLauncher(EngineOptions options, RuntimeThread thread) : IDisposable
+internal sealed class ShimLauncher(EngineOptions options, RuntimeThread thread) : IDisposable
 {
     internal const string ErrorsName = "shim.err";
     internal const int ErrorsMode = 0b110_000_000,

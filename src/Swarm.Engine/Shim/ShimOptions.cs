@@ -7,7 +7,7 @@ namespace Swarm.Engine.Shim;
 /// The program that a shim runs, and its settings. The daemon sends it as plain arguments, so that the shim needs no
 /// JSON parser.
 /// </summary>
-public sealed record ShimOptions
+internal sealed record ShimOptions
 {
     /// <summary>
     /// The shim's folder on volatile storage, with the OCI bundle, the shim's socket and files about the run.

@@ -6,13 +6,13 @@ using System.Text;
 namespace Swarm.Engine.Volumes;
 
 /// <summary>The names of the files of a directory as short hashes, by which a node finds files that a client lacks.</summary>
-internal static class FileNames
+public static class FileNames
 {
     /// <summary>An archive of a project has no room for more, and their hashes fit into one call to a node.</summary>
     private const int MaxCount = 200_000;
 
     /// <summary>Lists the files and links below a directory, without those of Git. A file lists itself.</summary>
-    internal static IEnumerable<string> In(string path)
+    public static IEnumerable<string> In(string path)
     {
         if (!Directory.Exists(path))
         {
@@ -30,10 +30,10 @@ internal static class FileNames
         static bool IsFolder(ref FileSystemEntry entry) => entry.IsDirectory && !entry.Attributes.HasFlag(FileAttributes.ReparsePoint);
     }
 
-    internal static byte[] Hash(IEnumerable<string> names) => MemoryMarshal.AsBytes<long>([.. names.Select(HashOf)]).ToArray();
+    public static byte[] Hash(IEnumerable<string> names) => MemoryMarshal.AsBytes<long>([.. names.Select(HashOf)]).ToArray();
 
     /// <summary>Returns the first name that is not among the hashes.</summary>
-    internal static string? FirstExtra(IEnumerable<string> names, ReadOnlySpan<byte> hashes)
+    public static string? FirstExtra(IEnumerable<string> names, ReadOnlySpan<byte> hashes)
     {
         HashSet<long> known = [.. MemoryMarshal.Cast<byte, long>(hashes)];
         return names.FirstOrDefault(name => !known.Contains(HashOf(name)));

@@ -6,7 +6,7 @@ namespace Swarm.Engine.Volumes;
 /// <summary>Tells a client how the containers are frozen, in a block before the exported archives (docs/reference/backups.md).</summary>
 /// <param name="Duration">The time for which they were frozen, or <c>null</c> if they stay so until the export ends.</param>
 /// <param name="Reason">Why they stay frozen.</param>
-internal sealed record FreezeReport(TimeSpan? Duration, string Reason)
+public sealed record FreezeReport(TimeSpan? Duration, string Reason)
 {
     private const int BlockSize = 1024;
 
@@ -14,7 +14,7 @@ internal sealed record FreezeReport(TimeSpan? Duration, string Reason)
 
     /// <summary>Reads the report, after which the export continues with its archives.</summary>
     /// <exception cref="IOException">The export does not begin with one.</exception>
-    internal static async Task<FreezeReport> ReadAsync(Stream export, CancellationToken cancellation)
+    public static async Task<FreezeReport> ReadAsync(Stream export, CancellationToken cancellation)
     {
         var block = new byte[BlockSize];
         await export.ReadExactlyAsync(block, cancellation);

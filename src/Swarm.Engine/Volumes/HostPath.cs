@@ -17,7 +17,7 @@ namespace Swarm.Engine.Volumes;
 /// <param name="name">The path as services write it.</param>
 /// <param name="location">Where this node has it.</param>
 /// <param name="ownFolders">The directories of the engine, which no archive has.</param>
-internal sealed class HostPath(string name, string location, IReadOnlyList<string> ownFolders)
+public sealed class HostPath(string name, string location, IReadOnlyList<string> ownFolders)
 {
     private const string Staging = ".swarm-restore";
 
@@ -34,7 +34,7 @@ internal sealed class HostPath(string name, string location, IReadOnlyList<strin
     /// <summary>Empty directories are no data: a new disk has some, and so has a path that was prepared for a service.</summary>
     internal bool HasFiles => Directory.Exists(_path) ? EntriesOf(_path).Any(IsOrHasFile) : Path.Exists(_path);
 
-    internal static bool IsPath(string name) => name.StartsWith('/');
+    public static bool IsPath(string name) => name.StartsWith('/');
 
     /// <summary>Follows the links in as much of a path as exists, as a mount does.</summary>
     internal static string Resolve(string path)

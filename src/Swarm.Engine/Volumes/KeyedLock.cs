@@ -1,7 +1,7 @@
 namespace Swarm.Engine.Volumes;
 
 /// <summary>Locks by name. A lock exists only while it is held or waited for. Thread-safe.</summary>
-internal sealed class KeyedLock
+public sealed class KeyedLock
 {
     private readonly Dictionary<string, Entry> _entries = [];
 

@@ -15,10 +15,10 @@ namespace Swarm.Engine.Volumes;
 /// form "VERSION TIME HASH", where the hash covers their paths and sizes. Owners, modes and directories do not count as writes, because
 /// entrypoints and mounts change them.
 /// </remarks>
-internal sealed class SentFiles(string folder)
+public sealed class SentFiles(string folder)
 {
     /// <summary>The version of a directory that has got neither an archive nor a stream.</summary>
-    internal const string NoVersion = Partial;
+    public const string NoVersion = Partial;
 
     private const string Attribute = "user.swarm.sent";
 
@@ -32,7 +32,7 @@ internal sealed class SentFiles(string folder)
     private const string Partial = "-";
 
     /// <summary>Whether the directory has a file that was not sent, or lacks one that was.</summary>
-    internal bool IsWritten
+    public bool IsWritten
     {
         get
         {
@@ -53,7 +53,7 @@ internal sealed class SentFiles(string folder)
     }
 
     /// <summary>Whether no task has written here, and nothing but empty files was sent.</summary>
-    internal bool IsEmpty
+    public bool IsEmpty
     {
         get
         {
@@ -64,7 +64,7 @@ internal sealed class SentFiles(string folder)
     }
 
     /// <summary>The version that was sent, and the client's hash of its content, which outlives the version's secret.</summary>
-    internal (string Version, string? Content) Origin
+    public (string Version, string? Content) Origin
     {
         get
         {
@@ -77,7 +77,7 @@ internal sealed class SentFiles(string folder)
     }
 
     /// <summary>Lists the sent files that no task has changed.</summary>
-    internal IEnumerable<string> Names()
+    public IEnumerable<string> Names()
     {
         using var root = OpenRoot(folder);
         var time = MarkOf(root).Time;
@@ -89,7 +89,7 @@ internal sealed class SentFiles(string folder)
 
     /// <summary>Unpacks an archive into an empty directory, and leaves no mark.</summary>
     /// <param name="time">The time that the files get. It is the same on all nodes, because web servers derive validators from it.</param>
-    internal static void Extract(Stream tar, SafeFileHandle folder, DateTimeOffset time, IdMap ids)
+    public static void Extract(Stream tar, SafeFileHandle folder, DateTimeOffset time, IdMap ids)
     {
         ArchiveExtractor.Extract(tar, DescriptorPath(folder), new ExtractOptions { Ids = ids });
         foreach (var entry in Walk(folder, []))
@@ -106,14 +106,14 @@ internal sealed class SentFiles(string folder)
     }
 
     /// <summary>Returns whether <see cref="Replace"/> would change anything.</summary>
-    internal bool Needs(string version)
+    public bool Needs(string version)
     {
         using var root = TryOpenRoot(folder);
         return root is null || (MarkOf(root).Version != version && !IsWritten);
     }
 
     /// <summary>Puts the files of an archive in place of those that were sent before, unless a task has written here.</summary>
-    internal void Replace(Stream tar, string version, DateTimeOffset time, IdMap ids, string contentHash = "")
+    public void Replace(Stream tar, string version, DateTimeOffset time, IdMap ids, string contentHash = "")
     {
         var staged = new StagedContent(folder);
         staged.Finish();
@@ -134,7 +134,7 @@ internal sealed class SentFiles(string folder)
     }
 
     /// <summary>Creates a missing mount point. The runtime could not do so in a read-only mount, and it would count as a write.</summary>
-    internal void MakeMountPoint(string path, bool isFolder, (uint Uid, uint Gid) owner)
+    public void MakeMountPoint(string path, bool isFolder, (uint Uid, uint Gid) owner)
     {
         using var root = OpenRoot(folder);
         var name = Encoding.UTF8.GetBytes(path);

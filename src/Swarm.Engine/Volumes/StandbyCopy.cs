@@ -8,7 +8,7 @@ namespace Swarm.Engine.Volumes;
 /// </summary>
 /// <param name="record">What the copy's record will be.</param>
 /// <param name="isWhole">False before the first pass, when there is nothing to protect.</param>
-internal sealed class StandbyCopy(IncomingCopy files, VolumeRecord record, string pass, bool isWhole)
+public sealed class StandbyCopy(IncomingCopy files, VolumeRecord record, string pass, bool isWhole)
 {
     /// <summary>What a comparison has found, and the changes from while the containers ran and from while they were frozen.</summary>
     private const string Compared = "compared",
@@ -17,30 +17,30 @@ internal sealed class StandbyCopy(IncomingCopy files, VolumeRecord record, strin
 
     internal static readonly string[] Rounds = [Compared, Running, Frozen];
 
-    internal IncomingCopy Files => files;
+    public IncomingCopy Files => files;
 
-    internal VolumeRecord Record => record;
+    public VolumeRecord Record => record;
 
-    internal bool IsWhole => isWhole;
+    public bool IsWhole => isWhole;
 
     internal string Log => Path.Combine(files.Folder, pass);
 
     private string LogManifest => Path.Combine(Log, IncomingCopy.ManifestName);
 
     /// <summary>Describes the copy as it will be after the changes that have arrived.</summary>
-    internal Stream OpenManifest() => File.Exists(LogManifest) ? File.OpenRead(LogManifest) : files.OpenManifest();
+    public Stream OpenManifest() => File.Exists(LogManifest) ? File.OpenRead(LogManifest) : files.OpenManifest();
 
     /// <summary>Describes the copy by its content. The stored manifest stays, so that a damaged copy is still refused.</summary>
-    internal Stream Scan(CancellationToken cancellation) => Spool(output => TreeSender.Scan(files.DataPath, output, cancellation));
+    public Stream Scan(CancellationToken cancellation) => Spool(output => TreeSender.Scan(files.DataPath, output, cancellation));
 
     /// <summary>Takes the source's response to a <see cref="Scan"/>.</summary>
-    internal void TakeCompared(Stream changes) => Take(changes, Compared);
+    public void TakeCompared(Stream changes) => Take(changes, Compared);
 
     /// <summary>Takes the changes that the source has read while its containers ran.</summary>
-    internal void TakeFirst(Stream changes) => Take(changes, Running);
+    public void TakeFirst(Stream changes) => Take(changes, Running);
 
     /// <summary>Returns a stream with a part for the manifest of each copy.</summary>
-    internal static Stream OpenManifests(IReadOnlyList<StandbyCopy> copies) =>
+    public static Stream OpenManifests(IReadOnlyList<StandbyCopy> copies) =>
         copies[0]
             .Spool(all =>
             {
@@ -52,7 +52,7 @@ internal sealed class StandbyCopy(IncomingCopy files, VolumeRecord record, strin
             });
 
     /// <summary>Takes the rest of all copies, and the part that confirms the freeze. Nothing is synced, since the source waits.</summary>
-    internal static void TakeLast(IReadOnlyList<StandbyCopy> copies, Stream changes)
+    public static void TakeLast(IReadOnlyList<StandbyCopy> copies, Stream changes)
     {
         foreach (var copy in copies)
         {

@@ -7,7 +7,7 @@ namespace Swarm.Engine.Volumes;
 /// Puts the streams of several volumes into one. A part consists of chunks, each after its length (32 bits, big-endian), and ends
 /// with an empty chunk. Blocking.
 /// </summary>
-internal static class StreamParts
+public static class StreamParts
 {
     private const int MaxChunk = 1 << 20;
 
@@ -26,7 +26,7 @@ internal static class StreamParts
     }
 
     /// <summary>Returns the next part, which must be read to its end before the one that follows.</summary>
-    internal static Stream Read(Stream input) => new Part(input);
+    public static Stream Read(Stream input) => new Part(input);
 
     private static void WriteChunk(Stream output, ReadOnlySpan<byte> bytes)
     {

@@ -11,7 +11,7 @@ namespace Swarm.Engine.Volumes;
 public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, CopyUp copyUp, IdMap ids)
 {
     /// <summary>The size of a volume is limited only by its disk.</summary>
-    internal static readonly TarLimits Limits = new()
+    public static readonly TarLimits Limits = new()
     {
         Entries = long.MaxValue,
         TotalBytes = long.MaxValue,
@@ -91,7 +91,7 @@ public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, Cop
         });
 
     /// <inheritdoc cref="IncomingCopy.Receive"/>
-    internal void Receive(IncomingCopy copy, Stream tree, CancellationToken cancellation) => copy.Receive(tree, ids, cancellation);
+    public void Receive(IncomingCopy copy, Stream tree, CancellationToken cancellation) => copy.Receive(tree, ids, cancellation);
 
     /// <param name="disk">A directory on the file system of <paramref name="into"/>.</param>
     internal static void Extract(Stream archive, string into, string disk, string what, IdMap ids)

@@ -9,7 +9,7 @@ namespace Swarm.Engine.Volumes;
 /// What a node remembers about the volumes of services. The file lies outside the directory of the volumes, so that it tells a disk
 /// that is not mounted from a volume that was removed. Thread-safe.
 /// </summary>
-internal sealed class VolumeLedger
+public sealed class VolumeLedger
 {
     private static readonly int MaxRemoved = Thresholds.Current.RemovedVolumeCopies;
 
@@ -25,21 +25,21 @@ internal sealed class VolumeLedger
         _record = _saved = Load(_path);
     }
 
-    internal LedgerRecord Current => _record;
+    public LedgerRecord Current => _record;
 
     /// <summary>Whether the node is a member whose list of services may be old, because no leader keeps it current.</summary>
-    internal bool IsInDoubt => _record.IsMember && !_hasLeader();
+    public bool IsInDoubt => _record.IsMember && !_hasLeader();
 
-    internal bool HasLeft => _record is { IsMember: false, Services: not null };
+    public bool HasLeft => _record is { IsMember: false, Services: not null };
 
-    internal void Follow(Func<bool> hasLeader) => _hasLeader = hasLeader;
+    public void Follow(Func<bool> hasLeader) => _hasLeader = hasLeader;
 
-    internal void NoteUse(IEnumerable<string> names) => Change(record => record with { Used = (record.Used ?? []).Union(names) });
+    public void NoteUse(IEnumerable<string> names) => Change(record => record with { Used = (record.Used ?? []).Union(names) });
 
     internal void ForgetUse(string name) => Change(record => record with { Used = record.Used?.Remove(name) });
 
     /// <param name="services">A service for the name of each volume that one has.</param>
-    internal void SetServices(ImmutableDictionary<string, string> services) =>
+    public void SetServices(ImmutableDictionary<string, string> services) =>
         Change(record =>
             record is { IsMember: true, Services: { } old } && old.Count == services.Count && old.All(services.Contains)
                 ? record
@@ -51,12 +51,12 @@ internal sealed class VolumeLedger
         );
 
     /// <summary>Prunes go on sparing the volumes of the former cluster.</summary>
-    internal void Leave() => Change(record => record with { IsMember = false });
+    public void Leave() => Change(record => record with { IsMember = false });
 
     internal void Expect(string name, ExpectedCopy copy) =>
         Change(record => record with { Expected = record.Expected.SetItem(name, copy) });
 
-    internal void Forget(string name) => Change(record => record with { Expected = record.Expected.Remove(name) });
+    public void Forget(string name) => Change(record => record with { Expected = record.Expected.Remove(name) });
 
     internal void NoteRemoval(string name, string copyId)
     {
@@ -67,7 +67,7 @@ internal sealed class VolumeLedger
     }
 
     /// <summary>Writes the file if something has changed. On a full disk, a later call does.</summary>
-    internal void Save()
+    public void Save()
     {
         lock (_saving)
         {
@@ -98,7 +98,7 @@ internal sealed class VolumeLedger
 /// <param name="Expected">The copies on which tasks have run, by the names of their volumes.</param>
 /// <param name="Removed">The ids of the copies that operators have removed, oldest first.</param>
 /// <param name="Used">The existing volumes that a task has ever mounted.</param>
-internal sealed record LedgerRecord(
+public sealed record LedgerRecord(
     bool IsMember,
     ImmutableDictionary<string, string>? Services,
     ImmutableDictionary<string, ExpectedCopy> Expected,
@@ -108,4 +108,4 @@ internal sealed record LedgerRecord(
 
 /// <param name="Directory">Identifies the data directory in which files were last seen. Empty if none ever were.</param>
 /// <param name="Spare">The text of the volume's record.</param>
-internal sealed record ExpectedCopy(string CopyId, string Directory, string? Spare = null);
+public sealed record ExpectedCopy(string CopyId, string Directory, string? Spare = null);

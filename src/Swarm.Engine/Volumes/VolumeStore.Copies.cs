@@ -27,7 +27,7 @@ public sealed record StoredCopy(string Id, VolumeRecord? Record, string DataPath
 public sealed partial class VolumeStore
 {
     /// <summary>The status of a call that a later switch has overtaken.</summary>
-    internal const int LateCall = 412;
+    public const int LateCall = 412;
 
     private const string IncomingPrefix = ".incoming-",
         AsidePrefix = ".aside-";
@@ -71,7 +71,7 @@ public sealed partial class VolumeStore
 
     /// <param name="data">The identity that the copy gets, unless it is live with a later one.</param>
     /// <exception cref="EngineException">412: the copy has had this generation already, and was set aside since.</exception>
-    internal void Install(string copyId, (string Id, long Generation)? data, Action<string> ensureIdle)
+    public void Install(string copyId, (string Id, long Generation)? data, Action<string> ensureIdle)
     {
         Settle(copyId);
         lock (_lock)
@@ -105,7 +105,7 @@ public sealed partial class VolumeStore
     public void SetAside(string copyId, Action<string> ensureIdle) => SetAside(copyId, known: null, ensureIdle);
 
     /// <inheritdoc cref="RefuseLateCall"/>
-    internal void SetAside(string copyId, long? known, Action<string> ensureIdle)
+    public void SetAside(string copyId, long? known, Action<string> ensureIdle)
     {
         lock (_lock)
         {
@@ -123,7 +123,7 @@ public sealed partial class VolumeStore
     public void Discard(string copyId) => Discard(copyId, known: null);
 
     /// <inheritdoc cref="RefuseLateCall"/>
-    internal void Discard(string copyId, long? known)
+    public void Discard(string copyId, long? known)
     {
         string folder;
         lock (_lock)
@@ -177,7 +177,7 @@ public sealed partial class VolumeStore
 
     /// <summary>Lets a copy that does not exist yet begin with the files of one that was set aside.</summary>
     /// <param name="staysWhole">Whether the new copy is a standby, which only whole passes change.</param>
-    internal void Reuse(string baseId, string copyId, string name, bool staysWhole)
+    public void Reuse(string baseId, string copyId, string name, bool staysWhole)
     {
         CheckCopy(copyId, name);
         if (baseId.Length == 0 || FindCopy(copyId) is not null)
@@ -204,7 +204,7 @@ public sealed partial class VolumeStore
         }
     }
 
-    internal static bool IsId(string text) => text.Length == CopyIdLength && text.All(char.IsAsciiHexDigitLower);
+    public static bool IsId(string text) => text.Length == CopyIdLength && text.All(char.IsAsciiHexDigitLower);
 
     private static void CheckCopy(string copyId, string name)
     {

@@ -8,19 +8,19 @@ namespace Swarm.Engine.Volumes;
 /// <summary>Checks that the data of services is really there.</summary>
 public sealed partial class VolumeStore
 {
-    internal VolumeLedger Ledger { get; }
+    public VolumeLedger Ledger { get; }
 
     /// <summary>The first copy of some data lends it its id, so volumes of earlier versions have an identity without a write.</summary>
-    internal static (string Id, long Generation) DataOf(VolumeRecord volume) => (volume.DataId ?? CopyIdOf(volume), volume.Generation ?? 1);
+    public static (string Id, long Generation) DataOf(VolumeRecord volume) => (volume.DataId ?? CopyIdOf(volume), volume.Generation ?? 1);
 
-    internal static bool IsDamaged(string folder) => File.Exists(Path.Combine(folder, RecordName)) && ReadRecord(folder) is null;
+    public static bool IsDamaged(string folder) => File.Exists(Path.Combine(folder, RecordName)) && ReadRecord(folder) is null;
 
     /// <summary>Returns the names of the volumes on which tasks have run, and whose data is not there.</summary>
-    internal List<string> Missing() => [.. Ledger.Current.Expected.Keys.Where(name => AbsenceOf(name) is not null)];
+    public List<string> Missing() => [.. Ledger.Current.Expected.Keys.Where(name => AbsenceOf(name) is not null)];
 
     /// <summary>Returns why the data of a volume is not there, or <c>null</c> if it is, or if the volume may be created.</summary>
     /// <param name="copyId">The copy that the managers have recorded, or empty.</param>
-    internal string? AbsenceOf(string name, string copyId = "")
+    public string? AbsenceOf(string name, string copyId = "")
     {
         lock (_lock)
         {
@@ -37,7 +37,7 @@ public sealed partial class VolumeStore
     }
 
     /// <exception cref="EngineException">409: the data is not there.</exception>
-    internal void RequireData(string name, string copyId = "")
+    public void RequireData(string name, string copyId = "")
     {
         if (AbsenceOf(name, copyId) is { } absence)
         {
@@ -46,7 +46,7 @@ public sealed partial class VolumeStore
     }
 
     /// <summary>Remembers a volume as it is now, unless its data is missing already.</summary>
-    internal void Expect(string name)
+    public void Expect(string name)
     {
         lock (_lock)
         {
@@ -60,7 +60,7 @@ public sealed partial class VolumeStore
     }
 
     /// <summary>Gives a volume the identity of the backup with which it was filled.</summary>
-    internal void MarkRestored(string name, string dataId)
+    public void MarkRestored(string name, string dataId)
     {
         lock (_lock)
         {
@@ -70,7 +70,7 @@ public sealed partial class VolumeStore
         }
     }
 
-    internal static bool HasFiles(string data) =>
+    public static bool HasFiles(string data) =>
         Directory.Exists(data) && Directory.EnumerateFileSystemEntries(data).Any(entry => Path.GetFileName(entry) != "lost+found");
 
     /// <summary>Tells a mount point from the disk that belongs on it. The number of a device may change with each boot.</summary>

@@ -14,7 +14,7 @@ public sealed partial class VolumeStore
     /// <summary>Begins a pass. It must end with <see cref="Settle"/> for each copy, whether it was committed or not.</summary>
     /// <param name="records">What the record of each copy will be.</param>
     /// <exception cref="EngineException">409: a copy is in use, or has later data than the source.</exception>
-    internal List<StandbyCopy> OpenStandby(IEnumerable<VolumeRecord> records)
+    public List<StandbyCopy> OpenStandby(IEnumerable<VolumeRecord> records)
     {
         var pass = $".pass-{Guid.NewGuid():N}";
         return [.. records.Select(Open)];
@@ -38,7 +38,7 @@ public sealed partial class VolumeStore
 
     /// <summary>Makes the logs of a pass count.</summary>
     /// <exception cref="IOException">The disk may have no room to apply them.</exception>
-    internal void Commit(IReadOnlyList<StandbyCopy> copies)
+    public void Commit(IReadOnlyList<StandbyCopy> copies)
     {
         copies[0].Files.NewReserve().Take(copies.Sum(copy => new DirectoryInfo(copy.Log).GetFiles().Sum(file => file.Length)));
         foreach (var copy in copies)
@@ -56,7 +56,7 @@ public sealed partial class VolumeStore
     }
 
     /// <summary>Applies the log of a copy if it was committed, and deletes it. Idempotent.</summary>
-    internal void Settle(string copyId)
+    public void Settle(string copyId)
     {
         if (
             FindCopy(copyId) is not { IsLive: false } copy
@@ -93,11 +93,11 @@ public sealed partial class VolumeStore
     }
 
     /// <summary>Compares a standby that has been settled with what its source has described.</summary>
-    internal void Verify(StandbyCopy standby, CancellationToken cancellation) =>
+    public void Verify(StandbyCopy standby, CancellationToken cancellation) =>
         FilesOf(FindCopy(standby.Record.CopyId!)!, standby.Record).Verify(cancellation);
 
     /// <summary>Returns how a standby differs from its manifest. It only reads, and finds nothing while a pass changes the copy.</summary>
-    internal static string DamageOf(StoredCopy copy, CancellationToken cancellation)
+    public static string DamageOf(StoredCopy copy, CancellationToken cancellation)
     {
         var path = Path.Combine(copy.Folder, IncomingCopy.ManifestName);
         if (!copy.IsSetAside || !File.Exists(path))

@@ -131,7 +131,7 @@ public sealed partial class VolumeStore
     }
 
     /// <summary>Adds a label that a volume lacks. An anonymous volume becomes a named one, so that it outlives its container.</summary>
-    internal void Keep(string name, string label, string value)
+    public void Keep(string name, string label, string value)
     {
         lock (_lock)
         {
@@ -267,7 +267,7 @@ public sealed partial class VolumeStore
             record is { Name: not null, Options: not null }
         );
 
-    internal VolumeRecord Get(string name) => Find(name) ?? throw EngineException.NotFound($"get {name}: no such volume");
+    public VolumeRecord Get(string name) => Find(name) ?? throw EngineException.NotFound($"get {name}: no such volume");
 
     /// <summary>A volume with driver options may still be mounted. The files of its device are not deleted.</summary>
     private static void DeleteFiles(string folder)

@@ -13,7 +13,7 @@ namespace Swarm.Images.Archives;
 public sealed class ArchiveExtractor : IDisposable
 {
     /// <summary>Bytes that a file, link or directory costs besides its content.</summary>
-    internal const int MemberSize = 4096;
+    public const int MemberSize = 4096;
 
     private readonly SafeFileHandle _root;
     private readonly ExtractOptions _options;
@@ -61,7 +61,7 @@ public sealed class ArchiveExtractor : IDisposable
     /// Path relative to the root, without leading or trailing slashes. It must exist; the archive's "." entry does not
     /// change it.
     /// </param>
-    internal static long Extract(Stream tar, SafeFileHandle root, byte[] folder, ExtractOptions options)
+    public static long Extract(Stream tar, SafeFileHandle root, byte[] folder, ExtractOptions options)
     {
         using var extractor = new ArchiveExtractor(root, folder, options);
         return extractor.Run(new TarReader(tar, options.Limits));

@@ -1,7 +1,7 @@
 namespace Swarm.Images.Archives;
 
 /// <summary>Normalizes the names in an archive to paths relative to the extraction root.</summary>
-internal static class ArchivePath
+public static class ArchivePath
 {
     /// <summary>Removes ".", "..", repeated, leading and trailing slashes. Returns an empty path for the root itself.</summary>
     /// <param name="confine">Resolves ".." at the root to the root, as the kernel does, instead of rejecting it.</param>

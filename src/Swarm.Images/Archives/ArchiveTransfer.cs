@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 namespace Swarm.Images.Archives;
 
 /// <summary>Copies a tree by writing and reading an archive concurrently. Both ends run in this process.</summary>
-internal static class ArchiveTransfer
+public static class ArchiveTransfer
 {
     /// <summary>Bytes that the writer hands over at a time. Each handover may wake a thread.</summary>
     private const int ChunkSize = 64 * 1024,

@@ -1,7 +1,7 @@
 namespace Swarm.Images.Archives;
 
 /// <summary>Makes blocking reads of a stream fail with <see cref="OperationCanceledException"/> after cancellation.</summary>
-internal sealed class CancellableReads(Stream input, CancellationToken cancellation) : ReadOnlyStream
+public sealed class CancellableReads(Stream input, CancellationToken cancellation) : ReadOnlyStream
 {
     public override int Read(Span<byte> buffer)
     {

@@ -71,7 +71,7 @@ public sealed class ChangedFiles
         output.Write(block);
     }
 
-    internal void Add(byte[] path)
+    public void Add(byte[] path)
     {
         var name = Printable(Encoding.UTF8.GetString(path));
         if (++Count <= MaxNames && _names.Append(name).Sum(Encoding.UTF8.GetByteCount) <= MaxNameBytes)

@@ -3,7 +3,7 @@ using ZstdSharp;
 
 namespace Swarm.Images.Archives;
 
-internal enum CompressionKind
+public enum CompressionKind
 {
     None,
     Gzip,
@@ -13,7 +13,7 @@ internal enum CompressionKind
 }
 
 /// <summary>Detects compression by magic bytes and ignores media types: gzip (RFC 1952), zstd (RFC 8878), bzip2, xz or none.</summary>
-internal static class Decompression
+public static class Decompression
 {
     private const int BufferSize = 256 * 1024;
 

@@ -4,7 +4,7 @@ using Swarm.Registry;
 namespace Swarm.Images.Archives;
 
 /// <summary>Hashes and counts the bytes read through it and enforces a size limit.</summary>
-internal sealed class DigestingStream(Stream input, long limit = long.MaxValue) : ReadOnlyStream
+public sealed class DigestingStream(Stream input, long limit = long.MaxValue) : ReadOnlyStream
 {
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
 

@@ -8,7 +8,7 @@ namespace Swarm.Images.Archives;
 /// The *at system calls, taking a directory descriptor and a name in bytes so that no path is resolved twice.
 /// Constants: openat2(2), statx(2), unlinkat(2), linkat(2), mknod(2) and the generic Linux headers.
 /// </summary>
-internal static unsafe partial class DirectoryCalls
+public static unsafe partial class DirectoryCalls
 {
     public const int O_WRONLY = 0x1;
     public const int O_CREAT = 0x40;

@@ -6,7 +6,7 @@ using Swarm.Linux;
 namespace Swarm.Images.Archives;
 
 /// <summary>xattr(7), setxattr(2), getxattr(2), listxattr(2). Never follows a symbolic link.</summary>
-internal static unsafe partial class ExtendedAttributeCalls
+public static unsafe partial class ExtendedAttributeCalls
 {
     /// <summary>Prefix of overlayfs's own attributes. In a user namespace, it is mounted with the option userxattr.</summary>
     public static readonly string OverlayPrefix = OwnUserNamespace.IsNested ? "user.overlay." : "trusted.overlay.";

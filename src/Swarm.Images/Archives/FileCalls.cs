@@ -7,7 +7,7 @@ namespace Swarm.Images.Archives;
 /// <summary>
 /// The system calls on an open file. <see cref="DirectoryCalls"/> opens it. Names only appear in error messages.
 /// </summary>
-internal static unsafe partial class FileCalls
+public static unsafe partial class FileCalls
 {
     public static void Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> name)
     {

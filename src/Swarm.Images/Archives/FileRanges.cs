@@ -5,7 +5,7 @@ using static Swarm.Images.Archives.DirectoryCalls;
 namespace Swarm.Images.Archives;
 
 /// <summary>The holes, copies and clones of files. Names only appear in error messages.</summary>
-internal static partial class FileRanges
+public static partial class FileRanges
 {
     private const int SEEK_DATA = 3,
         SEEK_HOLE = 4;
@@ -14,10 +14,10 @@ internal static partial class FileRanges
     private const nuint FICLONE = 0x4004_9409;
 
     /// <summary>Returns whether a file has no holes. Databases reserve their logs with fallocate(2), which lseek(2) calls a hole.</summary>
-    internal static bool IsAllocated(SafeFileHandle file, long size) => (long)StatOf(file).Blocks * 512 >= size;
+    public static bool IsAllocated(SafeFileHandle file, long size) => (long)StatOf(file).Blocks * 512 >= size;
 
     /// <summary>Returns the ranges below <paramref name="size"/> that are not holes. Reserved space counts as data.</summary>
-    internal static IEnumerable<(long Start, long End)> DataOf(SafeFileHandle file, long size, byte[] name)
+    public static IEnumerable<(long Start, long End)> DataOf(SafeFileHandle file, long size, byte[] name)
     {
         if (size > 0 && IsAllocated(file, size))
         {
@@ -32,7 +32,7 @@ internal static partial class FileRanges
         }
     }
 
-    internal static void PunchHole(SafeFileHandle file, long start, long end, byte[] name)
+    public static void PunchHole(SafeFileHandle file, long start, long end, byte[] name)
     {
         if (end > start)
         {
@@ -40,13 +40,13 @@ internal static partial class FileRanges
         }
     }
 
-    internal static void Allocate(SafeFileHandle file, long size, byte[] name) => Check(fallocate(file, 0, 0, size), "allocate", name);
+    public static void Allocate(SafeFileHandle file, long size, byte[] name) => Check(fallocate(file, 0, 0, size), "allocate", name);
 
     /// <summary>Shares all blocks of a file (ioctl_ficlone(2)). The errors of a refusal vary, and a copy meets the real ones.</summary>
-    internal static bool TryClone(SafeFileHandle from, SafeFileHandle to) => ioctl(to, FICLONE, from) == 0;
+    public static bool TryClone(SafeFileHandle from, SafeFileHandle to) => ioctl(to, FICLONE, from) == 0;
 
     /// <summary>Copies a range to the same offset, or less if the file has shrunk.</summary>
-    internal static void Copy(SafeFileHandle from, SafeFileHandle to, long offset, long length, byte[] name)
+    public static void Copy(SafeFileHandle from, SafeFileHandle to, long offset, long length, byte[] name)
     {
         FileCalls.MoveTo(to, offset, name);
         for (var end = offset + length; offset < end; )

@@ -4,7 +4,7 @@ using Swarm.Linux;
 namespace Swarm.Images.Archives;
 
 /// <summary>Decompresses a stream with an external program (`xz -dc`), for formats that .NET does not support.</summary>
-internal sealed class FilterProcess : ReadOnlyStream
+public sealed class FilterProcess : ReadOnlyStream
 {
     /// <summary>The header of an xz file can ask for gigabytes. `xz -9` needs 65 MiB, and bzip2 less than 4.</summary>
     private const int MaxMebibytes = 160;

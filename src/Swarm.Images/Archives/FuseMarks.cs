@@ -8,7 +8,7 @@ namespace Swarm.Images.Archives;
 /// Describes how an upper directory of fuse-overlayfs differs from one of overlayfs. Its whiteouts are the same devices. But it marks
 /// every new directory as opaque, with an attribute of its own and up to two entries.
 /// </summary>
-internal static class FuseMarks
+public static class FuseMarks
 {
     private const string AttributePrefix = "user.fuseoverlayfs.";
 

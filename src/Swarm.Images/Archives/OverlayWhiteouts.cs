@@ -9,7 +9,7 @@ namespace Swarm.Images.Archives;
 /// "whiteouts and opaque directories"): a 0,0 device hides a name, trusted.overlay.opaque=y hides the lower content of
 /// a directory. Whiteouts apply only to lower layers, regardless of the order of the archive's members.
 /// </summary>
-internal sealed class OverlayWhiteouts
+public sealed class OverlayWhiteouts
 {
     private static ReadOnlySpan<byte> Prefix => ".wh."u8;
 

@@ -1,7 +1,7 @@
 namespace Swarm.Images.Archives;
 
 /// <summary>Replays the bytes read for detection, so that the input need not be seekable.</summary>
-internal sealed class PrefixedStream(ReadOnlyMemory<byte> prefix, Stream rest) : ReadOnlyStream
+public sealed class PrefixedStream(ReadOnlyMemory<byte> prefix, Stream rest) : ReadOnlyStream
 {
     private ReadOnlyMemory<byte> _prefix = prefix;
 

@@ -6,7 +6,7 @@ namespace Swarm.Images.Archives;
 /// Reads ahead in the background while the consumer works: decompressing and hashing a layer takes as long as writing
 /// its files. The caller owns the input.
 /// </summary>
-internal sealed class ReadAhead : ReadOnlyStream
+public sealed class ReadAhead : ReadOnlyStream
 {
     private const int ReadSize = 128 * 1024,
         Ahead = 16 * ReadSize;

@@ -1,7 +1,7 @@
 namespace Swarm.Images.Archives;
 
 /// <summary>Base class of forward-only read streams. Subclasses implement reading into a span.</summary>
-internal abstract class ReadOnlyStream : Stream
+public abstract class ReadOnlyStream : Stream
 {
     public override bool CanRead => true;
 

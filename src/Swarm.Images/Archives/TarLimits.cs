@@ -14,7 +14,7 @@ public sealed record TarLimits
     public long TotalBytes { get; init; } = 256L << 30;
 
     /// <summary>Whether the caller handles <see cref="TarEntry.Sparse"/>. Otherwise such members are refused.</summary>
-    internal bool AllowsSparse { get; init; }
+    public bool AllowsSparse { get; init; }
 
     /// <summary>Returns the error for a tar archive that passes a limit. Its inner exception tells it from malformed data.</summary>
     internal static InvalidDataException Refusal(string message) => new(message, new NotSupportedException(message));

@@ -34,7 +34,7 @@ public sealed class TarReader(Stream input, TarLimits? limits = null)
 
     /// <inheritdoc cref="IsArchive(Stream)"/>
     /// <param name="name">Decides if the content cannot be seen, because decompressing it needs too much memory.</param>
-    internal static bool IsArchive(Stream file, string name)
+    public static bool IsArchive(Stream file, string name)
     {
         using var content = Decompression.Open(file);
         try

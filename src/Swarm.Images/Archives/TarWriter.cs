@@ -19,18 +19,18 @@ public sealed class TarWriter(Stream output)
     private int _padding;
 
     /// <summary>Changes each entry before it is written, except for its size.</summary>
-    internal Func<TarEntry, TarEntry>? Edit { get; set; }
+    public Func<TarEntry, TarEntry>? Edit { get; set; }
 
     /// <summary>The number of members that were begun.</summary>
     internal long Members { get; private set; }
 
     /// <summary>Another archive that receives the same members.</summary>
-    internal TarWriter? Mirror { get; init; }
+    public TarWriter? Mirror { get; init; }
 
     /// <summary>
     /// Creates a writer for a layer. Its times are whole seconds, like in Docker, because a fraction costs 1 KiB for each file.
     /// </summary>
-    internal static TarWriter OfLayer(Stream output) =>
+    public static TarWriter OfLayer(Stream output) =>
         new(output) { Edit = static entry => entry with { Modified = new TarTime(entry.Modified.Seconds) } };
 
     /// <summary>Begins a member. Exactly <see cref="TarEntry.Size"/> bytes must follow through <see cref="WriteContent"/>.</summary>

@@ -10,7 +10,7 @@ namespace Swarm.Images.Archives;
 /// Deletes and links untrusted trees through descriptors: never follows a symbolic link and handles any depth. A deletion
 /// fails at a mount point and leaves the mounted files alone.
 /// </summary>
-internal static class Tree
+public static class Tree
 {
     /// <summary>
     /// Maximum number of open directories, one for each level. Deeper ones are moved to the top and deleted from there.

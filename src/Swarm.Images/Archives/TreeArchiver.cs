@@ -16,7 +16,7 @@ public sealed class TreeArchiver
     private const int ChunkSize = 256 * 1024;
 
     /// <summary>Maximum directory depth. Each level holds a descriptor during the walk.</summary>
-    internal const int MaxDepth = 512;
+    public const int MaxDepth = 512;
 
     private readonly TarWriter _writer;
     private readonly WhiteoutForm _whiteouts;
@@ -70,7 +70,7 @@ public sealed class TreeArchiver
 
     /// <summary>Writes the content of <paramref name="root"/> without ending the archive.</summary>
     /// <inheritdoc cref="Write"/>
-    internal static void Append(
+    public static void Append(
         string root,
         TarWriter writer,
         WhiteoutForm whiteouts = WhiteoutForm.Literal,
@@ -97,15 +97,15 @@ public sealed class TreeArchiver
     /// for <paramref name="folder"/> itself. If <paramref name="asName"/> is empty, every member starts with a slash,
     /// as in Docker's archives of "/".
     /// </summary>
-    internal static void WriteAs(SafeFileHandle folder, byte[] name, byte[] asName, Stream output, IdMap ids) =>
+    public static void WriteAs(SafeFileHandle folder, byte[] name, byte[] asName, Stream output, IdMap ids) =>
         new TreeArchiver(new TarWriter(output), WhiteoutForm.Literal, ids) { _rootPrefix = [(byte)'/'] }.WriteRoot(folder, name, asName);
 
     /// <summary>Writes one member of a directory under its own name, or the directory itself as ".".</summary>
-    internal static void WriteOne(SafeFileHandle folder, byte[] name, TarWriter writer, Func<byte[], bool, bool> skips) =>
+    public static void WriteOne(SafeFileHandle folder, byte[] name, TarWriter writer, Func<byte[], bool, bool> skips) =>
         new TreeArchiver(writer, WhiteoutForm.Literal, IdMap.None, skips).WriteRoot(folder, name, name);
 
     /// <summary>Writes a directory with its content for a copy on this host: ids as on disk, including ACLs.</summary>
-    internal static void WriteExact(SafeFileHandle folder, Stream output) =>
+    public static void WriteExact(SafeFileHandle folder, Stream output) =>
         new TreeArchiver(new TarWriter(output), WhiteoutForm.Literal, IdMap.None) { _includeAcls = true }.WriteRoot(
             folder,
             [(byte)'.'],
@@ -116,11 +116,11 @@ public sealed class TreeArchiver
     /// Writes a directory that is in use. As in GNU tar, a file that shrinks is padded with zeros, and one that vanishes is left out.
     /// </summary>
     /// <param name="changed">Receives the path of each member that changed while it was read.</param>
-    internal static void WriteLive(SafeFileHandle folder, Stream output, IdMap ids, Action<byte[]> changed, bool skipsHoles = false) =>
+    public static void WriteLive(SafeFileHandle folder, Stream output, IdMap ids, Action<byte[]> changed, bool skipsHoles = false) =>
         WriteLive(folder, ([(byte)'.'], [(byte)'.']), output, ids, changed, skipsHoles, skips: null);
 
     /// <param name="root">A member of the directory or ".", and its name in the archive.</param>
-    internal static void WriteLive(
+    public static void WriteLive(
         SafeFileHandle folder,
         (byte[] Name, byte[] AsName) root,
         Stream output,

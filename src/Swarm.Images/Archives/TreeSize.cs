@@ -4,7 +4,7 @@ using static Swarm.Images.Archives.DirectoryCalls;
 namespace Swarm.Images.Archives;
 
 /// <summary>Sums the sizes of all files in a tree. Hard-linked files are counted once.</summary>
-internal static class TreeSize
+public static class TreeSize
 {
     private const int MaximumDepth = 512;
 

@@ -1,7 +1,7 @@
 namespace Swarm.Images.Archives;
 
 /// <summary>Passes each write to a function, and keeps nothing.</summary>
-internal sealed class WriteOnlyStream(Action<ReadOnlySpan<byte>> write) : ReadOnlyStream
+public sealed class WriteOnlyStream(Action<ReadOnlySpan<byte>> write) : ReadOnlyStream
 {
     public override bool CanRead => false;
     public override bool CanWrite => true;

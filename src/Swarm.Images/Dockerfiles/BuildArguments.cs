@@ -4,7 +4,7 @@ namespace Swarm.Images.Dockerfiles;
 /// Build arguments as visible to one stage. Values of the client override those of the Dockerfile. A stage sees only
 /// arguments it declares, including global ones. Predefined proxy arguments need no declaration.
 /// </summary>
-internal sealed class BuildArguments(IReadOnlyDictionary<string, string?> given, IReadOnlyDictionary<string, string?> global)
+public sealed class BuildArguments(IReadOnlyDictionary<string, string?> given, IReadOnlyDictionary<string, string?> global)
 {
     private static readonly HashSet<string> Predefined =
     [

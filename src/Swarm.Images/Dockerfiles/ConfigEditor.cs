@@ -10,7 +10,7 @@ namespace Swarm.Images.Dockerfiles;
 /// Applies the instructions that only change an image's configuration: for build steps, and for the --change options of
 /// commit and import.
 /// </summary>
-internal sealed class ConfigEditor(BuildArguments arguments, Dockerfile file)
+public sealed class ConfigEditor(BuildArguments arguments, Dockerfile file)
 {
     /// <summary>Ports are sorted, which costs as much as this many other entries.</summary>
     private const long EntriesOfPort = 6;

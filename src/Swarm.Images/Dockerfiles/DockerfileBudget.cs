@@ -6,7 +6,7 @@ namespace Swarm.Images.Dockerfiles;
 /// </summary>
 /// <param name="subject">What the message calls the input.</param>
 /// <param name="maxSteps">A step handles one character.</param>
-internal sealed class DockerfileBudget(string subject = "the Dockerfile", long maxSteps = 100_000_000)
+public sealed class DockerfileBudget(string subject = "the Dockerfile", long maxSteps = 100_000_000)
 {
     /// <summary>Characters that variables insert, and that instructions add to the configuration.</summary>
     private const int MaxText = 10 << 20;

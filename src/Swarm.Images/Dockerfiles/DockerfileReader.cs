@@ -7,7 +7,7 @@ namespace Swarm.Images.Dockerfiles;
 /// Parses a Dockerfile into instructions: directives, comments, continuations, flags and here-documents (Dockerfile
 /// reference, "Format"). Does not interpret the instructions.
 /// </summary>
-internal sealed partial class DockerfileReader
+public sealed partial class DockerfileReader
 {
     /// <summary>Maximum size of a Dockerfile in bytes.</summary>
     public const int MaxSize = 4 << 20;
@@ -96,7 +96,7 @@ internal sealed partial class DockerfileReader
         return reader.Next() ?? throw EngineException.BadRequest("file with no instructions");
     }
 
-    internal static EngineException ErrorAt(int line, string message) =>
+    public static EngineException ErrorAt(int line, string message) =>
         new(400, $"dockerfile parse error on line {line}: {message}", new LineError(line));
 
     /// <summary>Reads parser directives: comments of the form `# key=value` at the top of the file.</summary>

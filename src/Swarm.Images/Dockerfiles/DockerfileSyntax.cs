@@ -19,7 +19,7 @@ public static partial class DockerfileSyntax
 
     /// <param name="arguments">Build arguments of the client.</param>
     /// <exception cref="EngineException">501: the file is written for another frontend.</exception>
-    internal static void Check(string text, IReadOnlyDictionary<string, string?> arguments)
+    public static void Check(string text, IReadOnlyDictionary<string, string?> arguments)
     {
         var (named, line) = arguments.GetValueOrDefault(Argument) is { Length: > 0 } given ? (given, 0) : Find(text);
         if (named?.Trim().Split(' ')[0] is { } frontend && !IsKnown(frontend))

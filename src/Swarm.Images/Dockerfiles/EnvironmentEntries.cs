@@ -1,7 +1,7 @@
 namespace Swarm.Images.Dockerfiles;
 
 /// <summary>Finds variables among the NAME=value entries of an image, and pays for the search.</summary>
-internal static class EnvironmentEntries
+public static class EnvironmentEntries
 {
     /// <summary>Returns the position of a variable; -1 if there is none.</summary>
     public static int IndexOf(IReadOnlyList<string> environment, string name, DockerfileBudget budget)

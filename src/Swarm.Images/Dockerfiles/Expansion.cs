@@ -6,7 +6,7 @@ namespace Swarm.Images.Dockerfiles;
 /// Expands variables as described in the Dockerfile reference under "Environment replacement": $x, ${x}, with the
 /// modifiers :- - :+ + :? ? and the patterns # ## % %% / //. Handles quotes and escapes like a shell.
 /// </summary>
-internal sealed class Expansion
+public sealed class Expansion
 {
     /// <summary>Maximum nesting depth of ${a:-${b:-...}}.</summary>
     private const int MaxDepth = 64;

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Swarm.Images.Dockerfiles;
 
 /// <summary>Finds the words that open here-documents: [FD]&lt;&lt;[-]DELIMITER. White space may precede the delimiter.</summary>
-internal static partial class HereDocumentWords
+public static partial class HereDocumentWords
 {
     /// <summary>Splits like <see cref="Words.Split"/>, but keeps an operator and its delimiter in one word.</summary>
     public static List<string> Split(string text, char escape)
@@ -60,4 +60,4 @@ internal static partial class HereDocumentWords
 /// <param name="Name">The delimiter without quotes.</param>
 /// <param name="IsLiteral">A part of the delimiter is quoted, so the content is not expanded.</param>
 /// <param name="IsCertain">The word cannot be anything else, such as the shift in `$((1 &lt;&lt; 2))`.</param>
-internal sealed record HereDocumentOpening(string Name, bool StripsTabs, bool IsLiteral, bool IsCertain);
+public sealed record HereDocumentOpening(string Name, bool StripsTabs, bool IsLiteral, bool IsCertain);

@@ -74,9 +74,9 @@ public sealed class IgnoreList
     /// <exception cref="EngineException">400: the patterns are too complex.</exception>
     public bool Excludes(string path) => _rules.Count > 0 && Excludes(path, BudgetOfPath());
 
-    internal static DockerfileBudget BudgetOfPath() => new("matching a path against the patterns", MaxSteps);
+    public static DockerfileBudget BudgetOfPath() => new("matching a path against the patterns", MaxSteps);
 
-    internal bool Excludes(string path, DockerfileBudget budget)
+    public bool Excludes(string path, DockerfileBudget budget)
     {
         // Each pattern is first searched for its plain part.
         budget.Step(_rules.Count * (4L + (path.Length / 32)));

@@ -7,7 +7,7 @@ namespace Swarm.Images.Dockerfiles;
 /// <param name="Arguments">The rest of the line after the flags.</param>
 /// <param name="Line">First line, starting at 1; 0 for generated instructions.</param>
 /// <param name="LastLine">Last line, including here-documents.</param>
-internal sealed record Instruction(
+public sealed record Instruction(
     string Name,
     string Original,
     IReadOnlyList<string> Flags,
@@ -29,17 +29,12 @@ internal sealed record Instruction(
 }
 
 /// <param name="Literal">The delimiter was quoted, so the content is not expanded.</param>
-internal sealed record HereDocument(string Name, string Content, bool Literal);
+public sealed record HereDocument(string Name, string Content, bool Literal);
 
 /// <param name="Escape">The escape character, set by a directive.</param>
 /// <param name="Checks">Value of the `check` directive; empty if there is none.</param>
 /// <param name="EmptyContinuations">Last lines of the instructions that contain an empty continuation line.</param>
-internal sealed record Dockerfile(
-    IReadOnlyList<Instruction> Instructions,
-    char Escape,
-    string Checks,
-    IReadOnlyList<int> EmptyContinuations
-)
+public sealed record Dockerfile(IReadOnlyList<Instruction> Instructions, char Escape, string Checks, IReadOnlyList<int> EmptyContinuations)
 {
     /// <summary>Pays for the evaluation of the instructions.</summary>
     public DockerfileBudget Budget { get; private init; } = new();

@@ -1,7 +1,7 @@
 namespace Swarm.Images.Dockerfiles;
 
 /// <summary>Parses the flags of an instruction: --name=value.</summary>
-internal static class InstructionFlags
+public static class InstructionFlags
 {
     /// <summary>Returns all values of a flag that may be repeated.</summary>
     public static IEnumerable<string> All(Instruction instruction, string name) =>

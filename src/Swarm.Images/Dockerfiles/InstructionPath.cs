@@ -1,7 +1,7 @@
 namespace Swarm.Images.Dockerfiles;
 
 /// <summary>Paths that instructions name.</summary>
-internal static class InstructionPath
+public static class InstructionPath
 {
     /// <summary>Resolves a path against the working directory. ".." never leads above the root.</summary>
     public static string Resolve(string workdir, string path)

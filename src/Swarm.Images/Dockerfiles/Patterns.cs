@@ -3,7 +3,7 @@ using System.Text;
 namespace Swarm.Images.Dockerfiles;
 
 /// <summary>Shell patterns for file names, .dockerignore and variable expansion.</summary>
-internal static class Patterns
+public static class Patterns
 {
     public static bool HasWildcards(string path)
     {

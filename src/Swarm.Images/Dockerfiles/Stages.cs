@@ -8,7 +8,7 @@ namespace Swarm.Images.Dockerfiles;
 /// <param name="Name">Name in lower case; empty if the stage is unnamed.</param>
 /// <param name="Base">Base image as written, with unexpanded variables.</param>
 /// <param name="FirstStep">Step number of the FROM instruction, starting at 1.</param>
-internal sealed record Stage(
+public sealed record Stage(
     int Index,
     string Name,
     string Base,
@@ -20,7 +20,7 @@ internal sealed record Stage(
 
 /// <summary>The stages of a Dockerfile.</summary>
 /// <param name="Arguments">The ARG instructions before the first FROM.</param>
-internal sealed partial record Stages(IReadOnlyList<Instruction> Arguments, IReadOnlyList<Stage> List, int Steps)
+public sealed partial record Stages(IReadOnlyList<Instruction> Arguments, IReadOnlyList<Stage> List, int Steps)
 {
     /// <summary>All stages of a build start at once.</summary>
     private const int MaxStages = 1000;

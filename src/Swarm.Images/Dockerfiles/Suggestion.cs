@@ -3,7 +3,7 @@ using Swarm.Model;
 namespace Swarm.Images.Dockerfiles;
 
 /// <summary>Suggests corrections for misspelled words.</summary>
-internal static class Suggestion
+public static class Suggestion
 {
     /// <summary>Maximum edit distance of a suggestion.</summary>
     private const int MaxDistance = 2;

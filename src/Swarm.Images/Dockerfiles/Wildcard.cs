@@ -7,7 +7,7 @@ namespace Swarm.Images.Dockerfiles;
 /// costs at most one step for each part of the pattern. A regular expression with that guarantee takes too long to build for the
 /// thousands of lines that a .dockerignore can have.
 /// </summary>
-internal sealed class Wildcard
+public sealed class Wildcard
 {
     /// <summary>The length of the longest path.</summary>
     private const int MaxLength = 4096;

@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace Swarm.Images.Dockerfiles;
 
 /// <summary>Splits the arguments of instructions into words. Quotes and escapes are kept; <see cref="Expansion"/> removes them.</summary>
-internal static class Words
+public static class Words
 {
     /// <summary>Maximum number of words or flags in an instruction.</summary>
     private const int MaxWords = 50_000;

@@ -23,7 +23,7 @@ public sealed class CacheImport
     /// <summary>Receives the reason why a matching step cannot be imported. The build then runs the step.</summary>
     public Func<Exception, Task> Failed { get; set; } = static _ => Task.CompletedTask;
 
-    internal IReadOnlyList<CachedImage> Images { get; }
+    public IReadOnlyList<CachedImage> Images { get; }
 
     /// <summary>Returns the images that have a name on this node, or <c>null</c> if the name is unknown.</summary>
     /// <exception cref="InvalidDataException">The configurations are too large.</exception>
@@ -116,7 +116,7 @@ public sealed class CacheImport
     }
 
     /// <summary>Fetches a layer, unless the store has it. The caller has leased it.</summary>
-    internal Task FetchAsync(BlobStore blobs, Descriptor layer, CancellationToken cancellation) =>
+    public Task FetchAsync(BlobStore blobs, Descriptor layer, CancellationToken cancellation) =>
         blobs.Contains(Digest.Parse(layer.Digest)) ? Task.CompletedTask : _fetch(layer, cancellation);
 
     private static async Task<List<CachedImage>> ReadAsync(
@@ -161,7 +161,7 @@ public sealed class CacheImport
 
 /// <summary>An image of a cache source. Its layers need not be on this node.</summary>
 /// <param name="Config">The content of <paramref name="Document"/>.</param>
-internal sealed record CachedImage(byte[] Config, ImageConfigDocument Document, IReadOnlyList<Descriptor> Layers)
+public sealed record CachedImage(byte[] Config, ImageConfigDocument Document, IReadOnlyList<Descriptor> Layers)
 {
     public IReadOnlyList<Digest> DiffIds { get; } = Document.DiffIds;
 

@@ -32,5 +32,5 @@ public sealed record ImageCommit
     public ImagePlatform? Platform { get; init; }
 
     /// <summary>Whether the image is a step of a build, which can be made again.</summary>
-    internal bool IsStep { get; init; }
+    public bool IsStep { get; init; }
 }

@@ -7,7 +7,7 @@ using Swarm.Registry;
 namespace Swarm.Images.Images;
 
 /// <summary>Creates an image from an <see cref="ImageCommit"/>. The index refers to it only after all content is durable.</summary>
-internal sealed class ImageCommitter(ImageStore store, ImageCommit commit, TimeProvider time)
+public sealed class ImageCommitter(ImageStore store, ImageCommit commit, TimeProvider time)
 {
     /// <summary>Maximum size in bytes of a layer that this node writes.</summary>
     public const long MaxLayerSize = 256L << 30;

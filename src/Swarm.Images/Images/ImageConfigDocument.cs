@@ -10,7 +10,7 @@ namespace Swarm.Images.Images;
 // `set`, not `init`: see Swarm.Registry/Manifest.cs.
 
 /// <summary>An image configuration (OCI image-spec, config.md, plus Docker's additional fields). Its digest is the image id.</summary>
-internal sealed record ImageConfigDocument
+public sealed record ImageConfigDocument
 {
     /// <summary>Maximum size of a configuration in bytes.</summary>
     public const int MaxSize = 8 << 20;
@@ -112,7 +112,7 @@ internal sealed record ImageConfigDocument
     private static ImmutableArray<string> Words(IReadOnlyList<string>? words) => [.. (words ?? []).OfType<string>()];
 }
 
-internal sealed record RootFsSection
+public sealed record RootFsSection
 {
     [JsonPropertyName("type")]
     public string? Type { get; set; }
@@ -121,7 +121,7 @@ internal sealed record RootFsSection
     public List<string>? DiffIds { get; set; }
 }
 
-internal sealed record HistorySection
+public sealed record HistorySection
 {
     [JsonPropertyName("created")]
     [JsonConverter(typeof(GoTime))]
@@ -241,4 +241,4 @@ internal sealed partial class ImageJson : JsonSerializerContext;
 [JsonSourceGenerationOptions(DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(ImageConfigDocument))]
 [JsonSerializable(typeof(ContainerConfig))]
-internal sealed partial class ImageWriteJson : JsonSerializerContext;
+public sealed partial class ImageWriteJson : JsonSerializerContext;

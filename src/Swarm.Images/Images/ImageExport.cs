@@ -149,9 +149,9 @@ public sealed class ImageExport(ImageStore store) : IDisposable
 
     internal void Pin(Digest image) => _pins.Enqueue(store.Pin(image.ToString()));
 
-    internal void Lease(Digest blob) => Lease([blob]);
+    public void Lease(Digest blob) => Lease([blob]);
 
-    internal void Lease(IEnumerable<Digest> blobs)
+    public void Lease(IEnumerable<Digest> blobs)
     {
         var all = blobs.ToList();
         store.Blobs.Lease(all);
@@ -161,9 +161,9 @@ public sealed class ImageExport(ImageStore store) : IDisposable
         }
     }
 
-    internal Descriptor Add(Manifest manifest) => Add(manifest.ToJson(), manifest.ContentType);
+    public Descriptor Add(Manifest manifest) => Add(manifest.ToJson(), manifest.ContentType);
 
-    internal Descriptor Add(byte[] content, string mediaType)
+    public Descriptor Add(byte[] content, string mediaType)
     {
         Lease(Digest.Of(content));
         return new Descriptor

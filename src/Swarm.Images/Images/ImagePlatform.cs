@@ -55,7 +55,7 @@ public sealed record ImagePlatform(string Os, string Architecture, string Varian
         Os == other.Os
         && CompatiblePlatforms.Normalize(Architecture, Variant) == CompatiblePlatforms.Normalize(other.Architecture, other.Variant);
 
-    internal static ImagePlatform Of(ImageConfigDocument image) =>
+    public static ImagePlatform Of(ImageConfigDocument image) =>
         new(image.Os is { Length: > 0 } os ? os : ImagePull.Os, image.Architecture ?? "", image.Variant ?? "");
 
     /// <summary>Returns the best image of an index for this platform, or <c>null</c> if none runs on it.</summary>

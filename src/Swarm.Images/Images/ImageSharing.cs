@@ -55,7 +55,7 @@ public sealed class ImageSharing
     }
 
     /// <summary>Returns whether a name with a digest means an image that was built, loaded or tagged here, and not pulled.</summary>
-    internal bool IsOwn(string reference)
+    public bool IsOwn(string reference)
     {
         if (
             ImageReference.TryParse(reference, out _) is not { Digest: { } digest } name

@@ -4,15 +4,15 @@ using Swarm.Registry;
 namespace Swarm.Images.Images;
 
 /// <summary>Measures the room that images take on the disk. Each layer is there twice: unpacked, and as its blob.</summary>
-internal sealed class ImageSpace(ImageState state, LayerStore layers)
+public sealed class ImageSpace(ImageState state, LayerStore layers)
 {
-    internal ImageState State => state;
+    public ImageState State => state;
 
     /// <summary>Returns the bytes of some images. What they share counts once.</summary>
-    internal long SizeOf(params IEnumerable<StoredImage> images) => images.SelectMany(PartsOf).Distinct().Sum(part => part.Size);
+    public long SizeOf(params IEnumerable<StoredImage> images) => images.SelectMany(PartsOf).Distinct().Sum(part => part.Size);
 
     /// <summary>Returns the images that `docker images` lists, newest first, with the bytes that they share among them.</summary>
-    internal IEnumerable<(Image Image, long Size, long Shared)> List()
+    public IEnumerable<(Image Image, long Size, long Shared)> List()
     {
         var listed = state
             .Images.Values.Select(stored => (Image: stored.ToImage(state, layers), Parts: PartsOf(stored)))
@@ -24,7 +24,7 @@ internal sealed class ImageSpace(ImageState state, LayerStore layers)
             select (one.Image, one.Parts.Sum(part => part.Size), one.Parts.Where(part => uses[part] > 1).Sum(part => part.Size));
     }
 
-    internal IEnumerable<ImagePart> PartsOf(StoredImage image) =>
+    public IEnumerable<ImagePart> PartsOf(StoredImage image) =>
         [
             .. image.Chain.Select(id => new ImagePart(id, IsBlob: false, layers.Find(id)?.Size ?? 0)),
             .. (image.Manifest.Layers ?? []).Select(blob => new ImagePart(Digest.Parse(blob.Digest), IsBlob: true, blob.Size)).Distinct(),
@@ -32,4 +32,4 @@ internal sealed class ImageSpace(ImageState state, LayerStore layers)
 }
 
 /// <summary>An unpacked layer, or the blob of one.</summary>
-internal readonly record struct ImagePart(Digest Id, bool IsBlob, long Size);
+public readonly record struct ImagePart(Digest Id, bool IsBlob, long Size);

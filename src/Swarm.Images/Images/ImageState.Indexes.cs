@@ -4,7 +4,7 @@ using Swarm.Registry;
 namespace Swarm.Images.Images;
 
 /// <summary>The indexes of a snapshot. An index exists as long as one of its names leads to its primary image.</summary>
-internal sealed partial record ImageState
+public sealed partial record ImageState
 {
     /// <summary>Indexes by digest. May contain indexes without a valid name, until <see cref="WithoutUnnamedIndexes"/>.</summary>
     public ImmutableDictionary<Digest, StoredIndex> Indexes { get; init; } = [];

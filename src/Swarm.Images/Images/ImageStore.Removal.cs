@@ -160,7 +160,7 @@ public sealed partial class ImageStore
     }
 
     /// <summary>Protects an image from pruning until the result is disposed, while a build uses it.</summary>
-    internal IDisposable Pin(string id)
+    public IDisposable Pin(string id)
     {
         var digest = Digest.Parse(id);
         lock (_gate)
@@ -235,7 +235,7 @@ public sealed partial class ImageStore
     }
 
     /// <summary>Releases the lease of a pull, load or commit on its layers, and deletes layers that no image references.</summary>
-    internal void ReleaseLayers(IReadOnlyCollection<Digest> chain)
+    public void ReleaseLayers(IReadOnlyCollection<Digest> chain)
     {
         Layers.Release(chain);
         lock (_gate)

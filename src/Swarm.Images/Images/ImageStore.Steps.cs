@@ -5,16 +5,16 @@ namespace Swarm.Images.Images;
 /// <summary>What the build cache needs to know and to do with the images of steps.</summary>
 public sealed partial class ImageStore
 {
-    internal ImageSpace Space => new(State, Layers);
+    public ImageSpace Space => new(State, Layers);
 
     /// <summary>The bytes that <see cref="PruneLeftovers"/> would free.</summary>
-    internal long LeftoversSize => Leftovers(State, DateTimeOffset.MaxValue).Sum(file => file.Size);
+    public long LeftoversSize => Leftovers(State, DateTimeOffset.MaxValue).Sum(file => file.Size);
 
     /// <summary>
     /// Notes that a build takes an image from its cache, and returns false if that has just been removed. The next change of the index
     /// stores the time, so that a cached step writes nothing.
     /// </summary>
-    internal bool TryUse(string id)
+    public bool TryUse(string id)
     {
         lock (_gate)
         {
@@ -40,7 +40,7 @@ public sealed partial class ImageStore
         return last >= now ? last.Value.AddTicks(1) : now;
     }
 
-    internal bool IsPinned(Digest id)
+    public bool IsPinned(Digest id)
     {
         lock (_gate)
         {
@@ -49,7 +49,7 @@ public sealed partial class ImageStore
     }
 
     /// <summary>Deletes these images, unless they have a tag, a user or other children. Unlike a prune, it keeps their parents.</summary>
-    internal IEnumerable<string> DeleteSteps(IReadOnlySet<string> ids, IImageUse use)
+    public IEnumerable<string> DeleteSteps(IReadOnlySet<string> ids, IImageUse use)
     {
         var inUse = new UsersAndPins(this, use) { ReservedIds = [.. use.Reserved()] };
         lock (_gate)

@@ -90,9 +90,9 @@ public sealed partial class ImageStore : IImageStore
     /// <summary>Receives image events; <c>null</c> to publish none.</summary>
     public EventBus? Events { get; set; }
 
-    internal BlobStore Blobs { get; }
+    public BlobStore Blobs { get; }
 
-    internal LayerStore Layers { get; }
+    public LayerStore Layers { get; }
 
     internal RegistryClient Registry { get; }
 
@@ -100,7 +100,7 @@ public sealed partial class ImageStore : IImageStore
 
     public ImageSharing Sharing => new(this);
 
-    internal TimeProvider Time => _time;
+    public TimeProvider Time => _time;
 
     /// <summary>
     /// Compressed layers of earlier pushes, by diff ID. A layer that the registry already has is then not compressed
@@ -119,7 +119,7 @@ public sealed partial class ImageStore : IImageStore
     public Func<string, CancellationToken, Task<SharedImage?>> FindOnManagers { get; set; } =
         static (_, _) => Task.FromResult<SharedImage?>(null);
 
-    internal ImageState State => Volatile.Read(ref _state);
+    public ImageState State => Volatile.Read(ref _state);
 
     public Image? Find(string idOrReference)
     {
@@ -158,7 +158,7 @@ public sealed partial class ImageStore : IImageStore
 
     /// <summary>Pulls a base image for another platform without changing the tag of the local image.</summary>
     /// <param name="acceptsOther">Takes an image without an index whatever its platform is.</param>
-    internal Task<Image> PullForeignAsync(
+    public Task<Image> PullForeignAsync(
         ImageReference reference,
         ImagePlatform platform,
         bool acceptsOther,
@@ -257,7 +257,7 @@ public sealed partial class ImageStore : IImageStore
     }
 
     /// <summary>Creates a 404 error, or a 400 error if the name is invalid.</summary>
-    internal static EngineException NoSuchImage(string name) =>
+    public static EngineException NoSuchImage(string name) =>
         Digest.TryParse(name, out _) || Digest.TryParseHex(name, out _) ? EngineException.NotFound($"No such image: {name}")
         : ImageReference.TryParse(name, out var refusal) is { } reference
             ? EngineException.NotFound($"No such image: {reference.WithDefaultTag().Familiar}")
@@ -309,7 +309,7 @@ public sealed partial class ImageStore : IImageStore
 
     /// <summary>Extracts missing layers of an image, lowest first. The caller holds leases on its blobs.</summary>
     /// <param name="before">Awaited before each layer, by index. Completes when the layer's blob is available.</param>
-    internal async Task UnpackAsync(StoredImage image, Func<int, Task> before, Action<int> after, CancellationToken cancellation)
+    public async Task UnpackAsync(StoredImage image, Func<int, Task> before, Action<int> after, CancellationToken cancellation)
     {
         var diffIds = image.Document.DiffIds;
         for (var i = 0; i < diffIds.Count; i++)
@@ -322,7 +322,7 @@ public sealed partial class ImageStore : IImageStore
     }
 
     /// <summary>Adds an image to the index and moves the names to it. Its blobs and layers must exist and be leased.</summary>
-    internal Image Install(StoredImage image, IReadOnlyCollection<ImageReference> names)
+    public Image Install(StoredImage image, IReadOnlyCollection<ImageReference> names)
     {
         lock (_gate)
         {

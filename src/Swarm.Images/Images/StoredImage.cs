@@ -5,7 +5,7 @@ using Swarm.Registry;
 namespace Swarm.Images.Images;
 
 /// <summary>An image with its manifest and configuration.</summary>
-internal sealed record StoredImage
+public sealed record StoredImage
 {
     public required Digest Id { get; init; }
     public required Digest ManifestDigest { get; init; }
@@ -88,7 +88,7 @@ internal sealed record StoredImage
 }
 
 /// <summary>A snapshot of all images and names, replaced atomically.</summary>
-internal sealed partial record ImageState(
+public sealed partial record ImageState(
     ImmutableDictionary<Digest, StoredImage> Images,
     ImmutableSortedDictionary<string, Digest> References
 )

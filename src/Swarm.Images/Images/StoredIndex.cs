@@ -7,7 +7,7 @@ namespace Swarm.Images.Images;
 /// An OCI index that this node has completely: images for several platforms, and their attestations. A name of the index is
 /// also a name of its <see cref="Primary"/> image, so that only pushes and archives need to know about indexes.
 /// </summary>
-internal sealed record StoredIndex
+public sealed record StoredIndex
 {
     public required Descriptor Root { get; init; }
 

@@ -121,7 +121,7 @@ public sealed class BlobStore
     }
 
     /// <summary>Returns the blobs and partial downloads without leases.</summary>
-    internal IReadOnlyList<BlobFile> Unleased()
+    public IReadOnlyList<BlobFile> Unleased()
     {
         lock (_gate)
         {
@@ -226,7 +226,7 @@ public sealed class BlobStore
     }
 
     /// <summary>Deletes a blob, unless it is leased or has been written or touched since <see cref="WrittenAt"/>.</summary>
-    internal void DeleteIfWrittenAt(Digest digest, DateTimeOffset written)
+    public void DeleteIfWrittenAt(Digest digest, DateTimeOffset written)
     {
         lock (_gate)
         {
@@ -256,7 +256,7 @@ public sealed class BlobStore
     }
 
     /// <summary>Shares the file of a blob with another store. Returns false if that lacks it, or the file system cannot.</summary>
-    internal bool TryLink(BlobStore other, Digest digest)
+    public bool TryLink(BlobStore other, Digest digest)
     {
         var name = System.Text.Encoding.ASCII.GetBytes(digest.Hex);
         try
@@ -281,4 +281,4 @@ public sealed class BlobStore
 
 /// <param name="IsPartial">True for an interrupted download.</param>
 /// <param name="Size">Size in bytes.</param>
-internal readonly record struct BlobFile(Digest Digest, bool IsPartial, long Size, DateTimeOffset Written);
+public readonly record struct BlobFile(Digest Digest, bool IsPartial, long Size, DateTimeOffset Written);

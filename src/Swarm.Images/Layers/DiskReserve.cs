@@ -19,7 +19,7 @@ public sealed class DiskReserve(string folder, Func<string, DiskSpace> measure, 
     private long _granted;
 
     /// <summary>Tries to free as many bytes beside the reserve, by deleting what the node can do without.</summary>
-    internal Func<long, Task>? MakeRoomAsync { get; init; }
+    public Func<long, Task>? MakeRoomAsync { get; init; }
 
     /// <param name="bytes">Number of bytes about to be written.</param>
     /// <exception cref="IOException">The disk does not have enough free space.</exception>
@@ -37,7 +37,7 @@ public sealed class DiskReserve(string folder, Func<string, DiskSpace> measure, 
 
     /// <summary>Refuses early what cannot fit. The bytes must still be taken as they are written.</summary>
     /// <inheritdoc cref="Take"/>
-    internal DiskSpace Require(long bytes)
+    public DiskSpace Require(long bytes)
     {
         var disk = measure(folder);
         var reserve = Reserve(disk.Total);
@@ -62,7 +62,7 @@ public sealed class DiskReserve(string folder, Func<string, DiskSpace> measure, 
     /// <summary>Requires the size of a download, and returns a receiver of its progress that takes the bytes as they arrive.</summary>
     /// <param name="progress">Receives the number of bytes so far.</param>
     /// <exception cref="IOException">The disk does not have enough free space.</exception>
-    internal Action<long> ForDownload(long size, Action<long>? progress)
+    public Action<long> ForDownload(long size, Action<long>? progress)
     {
         Require(size);
         long? last = null;

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using Microsoft.Win32.SafeHandles;
-using static Swarm.Images.Archives.DirectoryCalls;
 using Swarm.Images.Archives;
 using Swarm.Linux;
+using static Swarm.Images.Archives.DirectoryCalls;
 
 namespace Swarm.Images.Layers;
 

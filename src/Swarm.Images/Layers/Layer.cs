@@ -11,7 +11,7 @@ namespace Swarm.Images.Layers;
 public sealed record Layer(Digest ChainId, Digest DiffId, long Size, string Path);
 
 /// <summary>Computes identifiers of layer stacks (OCI image-spec, config.md, "Layer ChainID").</summary>
-public static class ChainId
+internal static class ChainId
 {
     /// <summary>Returns the chain id of each layer, lowest first.</summary>
     public static IReadOnlyList<Digest> Of(IEnumerable<Digest> diffIds)

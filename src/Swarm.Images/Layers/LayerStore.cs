@@ -277,13 +277,13 @@ public sealed class LayerStore
         }
     }
 
-    internal DiskSpace DiskSpace => Disk(_root);
+    public DiskSpace DiskSpace => Disk(_root);
 
     /// <inheritdoc cref="DiskReserve.MakeRoomAsync"/>
-    internal Func<long, Task> MakeRoomAsync { get; set; } = static _ => Task.CompletedTask;
+    public Func<long, Task> MakeRoomAsync { get; set; } = static _ => Task.CompletedTask;
 
     /// <param name="folder">Where the bytes go, if not into this store.</param>
-    internal DiskReserve CreateReserve(string what, string? folder = null) =>
+    public DiskReserve CreateReserve(string what, string? folder = null) =>
         new(folder ?? _root, Disk, what) { MakeRoomAsync = MakeRoomAsync };
 
     private long Extract(Digest diffId, Func<Stream> open, string diff, List<string> lowers, CancellationToken cancellation)

@@ -11,7 +11,7 @@ namespace Swarm.Images.Layers;
 /// options. Older kernels get the same options through mount(2). Constants: fsopen(2), fsconfig(2), fsmount(2),
 /// move_mount(2), mount(2), umount2(2), linux/mount.h.
 /// </summary>
-internal static unsafe partial class OverlayMount
+public static unsafe partial class OverlayMount
 {
     private const long SYS_move_mount = 429;
     private const long SYS_fsopen = 430;

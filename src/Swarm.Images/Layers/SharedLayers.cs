@@ -8,7 +8,7 @@ namespace Swarm.Images.Layers;
 /// Extracted layers that the nodes of chaos runs share, so that the next run need not extract them again: CHAIN-HEX/diff, and
 /// CHAIN-HEX/size with the bytes of its content. Several processes may add the same layer at once.
 /// </summary>
-internal sealed class SharedLayers(string root, TimeProvider time)
+public sealed class SharedLayers(string root, TimeProvider time)
 {
     /// <summary>Names the directory. Only the daemons of such a lab have it.</summary>
     public const string Variable = "SWARM_NODE_LAYERS";

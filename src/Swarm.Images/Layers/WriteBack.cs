@@ -7,7 +7,7 @@ namespace Swarm.Images.Layers;
 /// and little is left for the syncs that make the data durable. Not thread-safe.
 /// </summary>
 /// <param name="folder">A directory on the file system; <c>null</c> to sync nothing.</param>
-internal sealed class WriteBack(string? folder) : IDisposable
+public sealed class WriteBack(string? folder) : IDisposable
 {
     /// <summary>Bytes between the starts of two syncs. Fewer cause none.</summary>
     private const long Interval = 16 << 20;

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Swarm.Lab.Containers;
 
 /// <summary>Lets a container's kernel note the addresses that exchange data with its servers. No packet is copied or changed.</summary>
-internal static class ContainerCallers
+public static class ContainerCallers
 {
     private const string Table = "inet chaos_callers";
 

@@ -70,7 +70,7 @@ public sealed class ContainerFirewall : IDisposable
 
     /// <param name="port">Zero for all at which the container is called from outside.</param>
     /// <param name="callers">Their addresses. Empty for all.</param>
-    internal static string Refuse(int port, IReadOnlyList<string> callers)
+    public static string Refuse(int port, IReadOnlyList<string> callers)
     {
         var from = port > 0 && callers.Count == 0 ? "" : From(callers);
         var to = port > 0 ? string.Create(CultureInfo.InvariantCulture, $"tcp dport {port}") : "ct direction original meta l4proto tcp";
@@ -105,7 +105,7 @@ public sealed class ContainerFirewall : IDisposable
     public static string HideName(string name) => LoseOutgoing("ip daddr 127.0.0.11 " + Question(name));
 
     /// <summary>Matches the DNS requests over UDP whose name begins with the given one.</summary>
-    internal static string Question(string name)
+    public static string Question(string name)
     {
         // In a question, each part of a name follows its length (RFC 1035, 3.1).
         var wire = name.Split('.').SelectMany(part => Encoding.ASCII.GetBytes(part).Prepend((byte)part.Length)).ToArray();

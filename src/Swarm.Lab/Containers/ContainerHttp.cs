@@ -9,7 +9,7 @@ namespace Swarm.Lab.Containers;
 /// connection away, and a thread of this process sends others in their place. Unlike a proxy, that reaches connections which are already
 /// open, and leaves all others alone.
 /// </summary>
-internal sealed class ContainerHttp : IAsyncDisposable
+public sealed class ContainerHttp : IAsyncDisposable
 {
     private const int PollMilliseconds = 20;
 

@@ -13,7 +13,7 @@ namespace Swarm.Lab.Containers;
 /// Lets programs in the network of a container reach what this machine reaches, until it is disposed. The default route leads to
 /// slirp4netns(1). Each TCP port of this machine's loopback gets a relay at the same address, so the other ports stay free for them.
 /// </summary>
-internal sealed class MachineAccess(NetworkNamespace space) : IAsyncDisposable
+public sealed class MachineAccess(NetworkNamespace space) : IAsyncDisposable
 {
     public const string LinkName = "to.machine";
 

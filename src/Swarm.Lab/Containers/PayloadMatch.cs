@@ -3,7 +3,7 @@ using System.Text;
 namespace Swarm.Lab.Containers;
 
 /// <summary>Writes the conditions of nftables for the first bytes of a packet's data.</summary>
-internal static class PayloadMatch
+public static class PayloadMatch
 {
     /// <summary>Older kernels compare only the first 255 bytes from the TCP header on.</summary>
     public const int MaxPath = 200;

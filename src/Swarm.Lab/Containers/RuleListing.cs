@@ -5,7 +5,7 @@ using Swarm.Linux;
 namespace Swarm.Lab.Containers;
 
 /// <summary>What the rules of an nftables table have counted and collected.</summary>
-internal sealed partial class RuleListing(string text)
+public sealed partial class RuleListing(string text)
 {
     /// <summary>The sum of all counters.</summary>
     public long Packets => Counter().Matches(text).Sum(counter => long.Parse(counter.Groups[1].ValueSpan, CultureInfo.InvariantCulture));

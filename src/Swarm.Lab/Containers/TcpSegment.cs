@@ -4,7 +4,7 @@ using System.Net;
 namespace Swarm.Lab.Containers;
 
 [Flags]
-internal enum TcpFlags
+public enum TcpFlags
 {
     None = 0,
     Fin = 1,
@@ -15,7 +15,7 @@ internal enum TcpFlags
 
 /// <summary>A segment of TCP in a packet of IPv4 (RFC 9293, 3.1, and RFC 791, 3.1).</summary>
 /// <param name="Data">That of a logged packet may lack its end.</param>
-internal sealed record TcpSegment(IPEndPoint From, IPEndPoint To, uint Sequence, uint Acknowledged, TcpFlags Flags, byte[] Data)
+public sealed record TcpSegment(IPEndPoint From, IPEndPoint To, uint Sequence, uint Acknowledged, TcpFlags Flags, byte[] Data)
 {
     /// <summary>The time to live of the packets that are written here. Rules tell them from the kernel's by that.</summary>
     public const byte OwnTimeToLive = 255;

@@ -6,7 +6,7 @@ namespace Swarm.Lab.Containers;
 /// <summary>What the callers of a container get in the place of its HTTP responses.</summary>
 /// <param name="Status">The status, or <c>null</c> for the real response without its end.</param>
 /// <param name="Path">The beginning of the paths that are affected.</param>
-internal sealed partial record WrongAnswer(int? Status, TimeSpan? RetryAfter, string Path)
+public sealed partial record WrongAnswer(int? Status, TimeSpan? RetryAfter, string Path)
 {
     public const string ResponseStart = "HTTP/1.";
 

@@ -12,7 +12,7 @@ public sealed class LabImages(Lab lab, LabProgress say)
     private const int ShownLines = 30;
 
     /// <summary>The only nodes that get the images, or <c>null</c> for all that run.</summary>
-    internal IReadOnlyList<string>? Only { get; init; }
+    public IReadOnlyList<string>? Only { get; init; }
 
     /// <summary>Returns the error for an image that an offline lab cannot get.</summary>
     public static LabException Missing(string image) =>

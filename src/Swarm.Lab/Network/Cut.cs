@@ -12,7 +12,7 @@ public sealed record Cut(string From, string To, CutPath Path = CutPath.All)
     public const int MaxEdges = 65536;
 
     /// <summary>Stands for the lab's published ports, and drops no packet itself. No node can have this name.</summary>
-    internal const string Outside = Fabric.BridgeName;
+    public const string Outside = Fabric.BridgeName;
 
     private const string Usage = "use 'm1->m2' to drop packets from m1 to m2";
 

@@ -9,7 +9,7 @@ namespace Swarm.Lab.Network;
 /// Starts, finds and ends the slirp4netns(1) of a lab. It is a port of the lab's bridge, and turns the packets that it gets into
 /// ordinary connections of this machine. It sends no packet of one node to another (docs/decisions/0095-labs-and-the-outside.md).
 /// </summary>
-internal sealed class InternetGateway(LabHost host, string lab)
+public sealed class InternetGateway(LabHost host, string lab)
 {
     private const string Program = "slirp4netns";
 

@@ -4,7 +4,7 @@ using Swarm.Linux;
 namespace Swarm.Lab.Nodes;
 
 /// <summary>The API socket of a node. It is all that a user sees of a lab that they created through sudo.</summary>
-internal sealed record NodeSocket(string Lab, string Node, LabPaths Paths)
+public sealed record NodeSocket(string Lab, string Node, LabPaths Paths)
 {
     private const UnixFileMode Listable = (UnixFileMode)0b000_101_101;
 

@@ -6,7 +6,7 @@ namespace Swarm.Lab.Processes;
 /// Leads a `swarm lab` that a scenario's command runs back to the namespaces of the lab. Such a command has a mount table of its own, and
 /// the network and the disk of a node that it switched on there would exist for no other process.
 /// </summary>
-internal static class LabNamespaces
+public static class LabNamespaces
 {
     /// <summary>Names a process in the lab's namespaces, for programs that start outside them.</summary>
     public const string Variable = "SWARM_LAB_PROCESS";

@@ -6,9 +6,9 @@ using static Swarm.Model.IpAddresses;
 namespace Swarm.Manager.Allocation;
 
 /// <summary>A CIDR block of IPv4 or IPv6 addresses, stored as numbers.</summary>
-internal readonly record struct Cidr(AddressFamily Family, UInt128 First, int PrefixLength)
+public readonly record struct Cidr(AddressFamily Family, UInt128 First, int PrefixLength)
 {
-    internal bool IsIPv6 => Family == AddressFamily.InterNetworkV6;
+    public bool IsIPv6 => Family == AddressFamily.InterNetworkV6;
 
     internal UInt128 Last => First | HostMask(Bits(Family) - PrefixLength);
 
@@ -23,7 +23,7 @@ internal readonly record struct Cidr(AddressFamily Family, UInt128 First, int Pr
         new(address.AddressFamily, ToNumber(address) & ~HostMask(Bits(address.AddressFamily) - prefixLength), prefixLength);
 
     /// <param name="address">The address as written, which may have host bits set.</param>
-    internal static bool TryParse(string text, out Cidr block, out IPAddress address)
+    public static bool TryParse(string text, out Cidr block, out IPAddress address)
     {
         (block, address) = (default, IPAddress.None);
         var slash = text.IndexOf('/');

@@ -4,7 +4,7 @@ using Swarm.Model;
 namespace Swarm.Manager.Allocation;
 
 /// <summary>Decides which ports of a service obey the firewalls of the nodes: all but those of an earlier version.</summary>
-internal static class GuardedPorts
+public static class GuardedPorts
 {
     /// <summary>Returns those of <paramref name="ports"/> that the service has not had since an earlier version.</summary>
     internal static ImmutableArray<PortConfig> Among(IEnumerable<PortConfig> ports, Service service)
@@ -30,7 +30,7 @@ internal static class GuardedPorts
     }
 
     /// <summary>Returns a sentence for each firewall of the nodes that decides about the ports that a specification adds.</summary>
-    internal static IEnumerable<string> Notices(IEnumerable<Node> nodes, ServiceSpec spec, ServiceSpec? before)
+    public static IEnumerable<string> Notices(IEnumerable<Node> nodes, ServiceSpec spec, ServiceSpec? before)
     {
         var added = Unlimited(spec).Select(KeyOf).Except(Unlimited(before).Select(KeyOf)).Select(TextOf).Distinct().ToList();
         return from node in added.Count > 0 ? nodes : []

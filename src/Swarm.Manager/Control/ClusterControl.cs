@@ -48,7 +48,7 @@ public sealed class ClusterControl(IObjectStore store, Func<string, string> newT
     }
 
     /// <summary>Changes the settings, whatever version the cluster has. Does nothing if they are as requested.</summary>
-    internal async Task AmendAsync(Func<Cluster, Cluster> change, ProvidedRoot provided, CancellationToken cancellation)
+    public async Task AmendAsync(Func<Cluster, Cluster> change, ProvidedRoot provided, CancellationToken cancellation)
     {
         var current = ClusterOf(await store.ReadAsync(cancellation));
         if (provided != ProvidedRoot.None || !Codec.AreEqual(current, change(current)))
@@ -94,7 +94,7 @@ public sealed class ClusterControl(IObjectStore store, Func<string, string> newT
     }
 
     /// <summary>Sets <see cref="Cluster.CleansUp"/>.</summary>
-    internal Task SetCleanupAsync(bool isOn, CancellationToken cancellation) =>
+    public Task SetCleanupAsync(bool isOn, CancellationToken cancellation) =>
         store.CommitAsync(
             view => (new StoreTransaction().Update(ClusterOf(view) with { CleansUp = isOn }), true),
             nameTaken: null,
@@ -102,7 +102,7 @@ public sealed class ClusterControl(IObjectStore store, Func<string, string> newT
         );
 
     /// <summary>Sets <see cref="Cluster.Encryption"/>.</summary>
-    internal Task SetEncryptionAsync(EncryptionPolicy policy, CancellationToken cancellation) =>
+    public Task SetEncryptionAsync(EncryptionPolicy policy, CancellationToken cancellation) =>
         store.CommitAsync(
             view => (new StoreTransaction().Update(Encryption.Set(ClusterOf(view), policy, view)), true),
             nameTaken: null,
@@ -151,7 +151,7 @@ public sealed class ClusterControl(IObjectStore store, Func<string, string> newT
 
     /// <summary>Also refuses values with which no cluster works.</summary>
     /// <inheritdoc cref="CheckTicks" path="/param"/>
-    internal static void Check(ClusterSpec spec, ClusterSpec previous)
+    public static void Check(ClusterSpec spec, ClusterSpec previous)
     {
         Check(spec);
         CheckTicks(spec, previous);

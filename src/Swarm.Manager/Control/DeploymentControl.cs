@@ -10,22 +10,22 @@ using Swarm.Store;
 namespace Swarm.Manager.Control;
 
 /// <summary>What a user deploys. The services are in the order of their dependencies.</summary>
-internal sealed record StackRelease(string Stack, IReadOnlyList<ServiceSpec> Services)
+public sealed record StackRelease(string Stack, IReadOnlyList<ServiceSpec> Services)
 {
     /// <summary>The ids of the services to remove.</summary>
-    internal IReadOnlyList<string> Removed { get; init; } = [];
+    public IReadOnlyList<string> Removed { get; init; } = [];
 
     /// <summary>Those of them whose ports, sites or data other services take over.</summary>
-    internal IReadOnlyList<string> InTheWay { get; init; } = [];
+    public IReadOnlyList<string> InTheWay { get; init; } = [];
 
-    internal string Message { get; init; } = "";
+    public string Message { get; init; } = "";
 
-    internal bool StopsJobs { get; init; }
+    public bool StopsJobs { get; init; }
 }
 
 /// <summary>Records the deployments and rollbacks that users ask for. The leader carries them out.</summary>
 /// <param name="servicesOn">Returns a control for the services of another store.</param>
-internal sealed class DeploymentControl(
+public sealed class DeploymentControl(
     IObjectStore store,
     IdSource ids,
     TimeProvider time,
@@ -43,7 +43,7 @@ internal sealed class DeploymentControl(
 
     /// <summary>Returns the deployment of this release, which may be running already, or <c>null</c> if nothing changes.</summary>
     /// <exception cref="ControlException">The request was rejected.</exception>
-    internal async Task<Deployment?> DeployAsync(StackRelease release, CancellationToken cancellation)
+    public async Task<Deployment?> DeployAsync(StackRelease release, CancellationToken cancellation)
     {
         var specs = await RehearseAsync(release, cancellation);
         var deployment = await store.CommitAsync(view => Decide(view, release, specs), nameTaken: null, cancellation);
@@ -58,7 +58,7 @@ internal sealed class DeploymentControl(
 
     /// <param name="to">The deployment whose result returns, or <c>null</c> to undo the last one.</param>
     /// <exception cref="ControlException">The request was rejected.</exception>
-    internal Task<Deployment> RollBackAsync(string stack, int? to, string message, bool stopsJobs, CancellationToken cancellation) =>
+    public Task<Deployment> RollBackAsync(string stack, int? to, string message, bool stopsJobs, CancellationToken cancellation) =>
         store.CommitAsync(
             view =>
             {
@@ -80,7 +80,7 @@ internal sealed class DeploymentControl(
         );
 
     /// <summary>Waits until each step has begun or has a reason to wait, so that a client which detaches finds its services.</summary>
-    internal async Task<Deployment> AfterFirstRoundAsync(Deployment deployment, CancellationToken cancellation)
+    public async Task<Deployment> AfterFirstRoundAsync(Deployment deployment, CancellationToken cancellation)
     {
         await store.WaitUntilAsync(IsExamined, FirstRound, time, cancellation);
         return store.View.Deployments.Find(deployment.Id) is { } now && now.Key == deployment.Key ? now : deployment;

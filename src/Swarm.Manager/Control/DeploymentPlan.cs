@@ -9,11 +9,11 @@ using Swarm.Store;
 namespace Swarm.Manager.Control;
 
 /// <summary>Compares the specs of a stack with its services, and says what a deployment must do to each.</summary>
-internal static class DeploymentPlan
+public static class DeploymentPlan
 {
     /// <param name="specs">Checked and complete.</param>
     /// <param name="stopsJobs">Whether running jobs are stopped, and must therefore run again.</param>
-    internal static List<DeploymentStep> Of(StoreView view, IReadOnlyList<ServiceSpec> specs, bool stopsJobs)
+    public static List<DeploymentStep> Of(StoreView view, IReadOnlyList<ServiceSpec> specs, bool stopsJobs)
     {
         var steps = specs.Select(spec => StepOf(view, spec, stopsJobs)).ToList();
         var byName = specs.ToDictionary(spec => spec.Annotations.Name);

@@ -13,10 +13,10 @@ namespace Swarm.Manager.Control;
 /// <summary>What a rollback of a stack does. A <see cref="ControlException"/> says why there can be none.</summary>
 /// <param name="Numbers">The deployments that it undoes, oldest first.</param>
 /// <param name="Remarks">What these have done that stays.</param>
-internal sealed record DeploymentUndo(List<int> Numbers, List<DeploymentStep> Steps, List<string> Remarks)
+public sealed record DeploymentUndo(List<int> Numbers, List<DeploymentStep> Steps, List<string> Remarks)
 {
     /// <param name="to">The deployment whose result returns, or <c>null</c> to undo the last one that is in effect.</param>
-    internal static DeploymentUndo Of(StoreView view, string stack, int? to)
+    public static DeploymentUndo Of(StoreView view, string stack, int? to)
     {
         var undone = Choose(view, stack, to);
         var undo = new DeploymentUndo(undone.ConvertAll(one => one.Number), [], []);
@@ -43,7 +43,7 @@ internal sealed record DeploymentUndo(List<int> Numbers, List<DeploymentStep> St
     }
 
     /// <summary>Refuses a rollback that cannot restore the files of a project.</summary>
-    internal async Task CheckFilesAsync(StoreView view, ClusterPaths paths, CancellationToken cancellation)
+    public async Task CheckFilesAsync(StoreView view, ClusterPaths paths, CancellationToken cancellation)
     {
         foreach (var step in Steps.Where(step => step is { IsJob: false, Staged: { } target } && ProjectLabels.AreIn(target.Task)))
         {
@@ -52,7 +52,7 @@ internal sealed record DeploymentUndo(List<int> Numbers, List<DeploymentStep> St
     }
 
     /// <summary>Returns the numbers of the deployments that are undone. A rollback can be undone too.</summary>
-    internal static HashSet<int> UndoneIn(List<Deployment> history)
+    public static HashSet<int> UndoneIn(List<Deployment> history)
     {
         HashSet<int> undone = [];
         foreach (var rollback in Enumerable.Reverse(history).Where(one => one.Outcome == DeploymentOutcome.Completed))

@@ -6,7 +6,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Control;
 
 /// <summary>Finds what a service takes over from a removed one: its anonymous volumes, and the name of its data.</summary>
-internal static class Inheritance
+public static class Inheritance
 {
     private static readonly TableIndex<Service> ByDataName = new(service =>
         service is { PendingDelete: false, DataName.Length: > 0 } ? [service.DataName] : []
@@ -26,7 +26,7 @@ internal static class Inheritance
             Anonymous = latest.Anonymous! with { ServiceId = created.Id },
         };
 
-    internal static IEnumerable<string> Notices(StoreView view, ServiceSpec spec) =>
+    public static IEnumerable<string> Notices(StoreView view, ServiceSpec spec) =>
         from volume in VolumesOf(view, new Service { Spec = spec })
         where volume.HasData() && volume.Writes != VolumeWrites.None
         let target = TerminalText.Printable(volume.Anonymous!.Target)

@@ -38,7 +38,7 @@ public sealed class NodeControl(IObjectStore store)
     }
 
     /// <summary>Changes nothing else, and so needs no version, which each change of the node's status would outdate.</summary>
-    internal Task SetAvailabilityAsync(string id, NodeAvailability availability, CancellationToken cancellation) =>
+    public Task SetAvailabilityAsync(string id, NodeAvailability availability, CancellationToken cancellation) =>
         store.CommitAsync(
             view =>
             {

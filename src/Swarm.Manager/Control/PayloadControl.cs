@@ -71,7 +71,7 @@ public sealed partial class PayloadControl(IObjectStore store, IdSource ids, Pay
     public Task RemoveAsync(string idOrName, CancellationToken cancellation) => RemoveAsync(idOrName, force: false, cancellation);
 
     /// <param name="force">Also removes sent files that only earlier revisions need.</param>
-    internal Task RemoveAsync(string idOrName, bool force, CancellationToken cancellation) =>
+    public Task RemoveAsync(string idOrName, bool force, CancellationToken cancellation) =>
         store.CommitAsync(
             view =>
             {

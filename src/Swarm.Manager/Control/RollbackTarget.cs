@@ -9,10 +9,10 @@ using Swarm.Store;
 namespace Swarm.Manager.Control;
 
 /// <summary>Finds the spec that a user's rollback returns to. A <see cref="ControlException"/> names what is gone.</summary>
-internal static class RollbackTarget
+public static class RollbackTarget
 {
     /// <param name="revision">A number of the history, or <c>null</c> for the previous spec.</param>
-    internal static WayBack Of(Service service, int? revision)
+    public static WayBack Of(Service service, int? revision)
     {
         var back = Find(service, revision);
         return back with { Spec = AccessLabels.Keep(back.Spec, service.Spec) };
@@ -68,7 +68,7 @@ internal static class RollbackTarget
         return UpdateRules.WithCredentialsOf(service.Spec, spec);
     }
 
-    internal static void Check(StoreView view, Service service, ServiceSpec target)
+    public static void Check(StoreView view, Service service, ServiceSpec target)
     {
         ServiceValidation.CheckSize(target);
         References.Check(view, target, service.Id);

@@ -25,7 +25,7 @@ public sealed class ServiceControl(IObjectStore store, IdSource ids, TimeProvide
     public const int MaxMoves = StoreTransaction.MaxChanges;
 
     /// <summary>Says what is behind the sources of mounts. A control without it takes each for a node's own data.</summary>
-    internal ClusterPaths? Paths { get; init; }
+    public ClusterPaths? Paths { get; init; }
 
     private string Author { get; init; } = "";
 
@@ -33,14 +33,14 @@ public sealed class ServiceControl(IObjectStore store, IdSource ids, TimeProvide
     private bool IsInDeployment { get; init; }
 
     /// <summary>Makes the same checks as this control.</summary>
-    internal DeploymentControl Deployments => new(store, ids, time, Author, copy => new(copy, ids, time, localNetwork) { Paths = Paths });
+    public DeploymentControl Deployments => new(store, ids, time, Author, copy => new(copy, ids, time, localNetwork) { Paths = Paths });
 
     /// <summary>Returns a control whose new revisions name this caller.</summary>
-    internal ServiceControl For(string author) =>
+    public ServiceControl For(string author) =>
         new(store, ids, time, localNetwork) { Author = TerminalText.Printable(author), Paths = Paths };
 
     /// <summary>Returns a control for a rehearsal, which must end with <see cref="AccessRules.EnsureNoOpenNeighbour"/>.</summary>
-    internal ServiceControl InDeployment() =>
+    public ServiceControl InDeployment() =>
         new(store, ids, time, localNetwork)
         {
             Author = Author,
@@ -126,7 +126,7 @@ public sealed class ServiceControl(IObjectStore store, IdSource ids, TimeProvide
         RollbackAsync(idOrName, version, revision: null, cancellation);
 
     /// <param name="revision">The revision to return to, or <c>null</c> for the previous spec.</param>
-    internal Task RollbackAsync(string idOrName, long version, int? revision, CancellationToken cancellation) =>
+    public Task RollbackAsync(string idOrName, long version, int? revision, CancellationToken cancellation) =>
         ChangeAsync(
             idOrName,
             version,
@@ -140,11 +140,11 @@ public sealed class ServiceControl(IObjectStore store, IdSource ids, TimeProvide
         );
 
     /// <summary>Undoes a request that has changed nothing, which only needs the version to be checked.</summary>
-    internal async Task KeepAsync(string idOrName, long version, CancellationToken cancellation) =>
+    public async Task KeepAsync(string idOrName, long version, CancellationToken cancellation) =>
         EnsureVersion((await store.ReadAsync(cancellation)).Service(idOrName), version);
 
     /// <summary>Lets an update go beyond its canaries.</summary>
-    internal Task PromoteAsync(string idOrName, long version, CancellationToken cancellation) =>
+    public Task PromoteAsync(string idOrName, long version, CancellationToken cancellation) =>
         ChangeAsync(
             idOrName,
             version,

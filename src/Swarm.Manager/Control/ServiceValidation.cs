@@ -17,7 +17,7 @@ public static partial class ServiceValidation
     internal const int MaxSpecLength = 4 << 20;
 
     /// <summary>Twice the tasks with which a manager is measured. Each one is a record, whether it fits a node or not.</summary>
-    internal const ulong MaxReplicas = 200_000;
+    public const ulong MaxReplicas = 200_000;
 
     private const int MaxNameLength = 63;
 

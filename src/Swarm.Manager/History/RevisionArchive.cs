@@ -3,7 +3,7 @@ using Swarm.Model;
 namespace Swarm.Manager.History;
 
 /// <summary>Keeps the specs of a service's revisions, for `service history` and `service rollback --to`.</summary>
-internal static class RevisionArchive
+public static class RevisionArchive
 {
     internal static readonly int MaxRevisions = Thresholds.Current.Revisions;
 
@@ -44,7 +44,7 @@ internal static class RevisionArchive
     }
 
     /// <summary>Returns <c>null</c> if the revision or its spec was not kept.</summary>
-    internal static ServiceSpec? SpecOf(Service service, int number)
+    public static ServiceSpec? SpecOf(Service service, int number)
     {
         if (number == service.History.Current)
         {

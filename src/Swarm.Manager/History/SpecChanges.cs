@@ -4,7 +4,7 @@ using Swarm.Model;
 namespace Swarm.Manager.History;
 
 /// <summary>Names the fields in which two specs differ. Each entry copies one field into an empty record to compare it.</summary>
-internal static class SpecChanges
+public static class SpecChanges
 {
     internal const string Force = "force",
         Labels = "labels";
@@ -55,10 +55,10 @@ internal static class SpecChanges
         OfTemplates(before, after).Concat(SpecParts.Changed(before, after).Select(part => part.Group).Distinct());
 
     /// <summary>Also names each label and port. It gives no values, because they may be secret.</summary>
-    internal static IEnumerable<string> InDetail(ServiceSpec before, ServiceSpec after) =>
+    public static IEnumerable<string> InDetail(ServiceSpec before, ServiceSpec after) =>
         OfTemplates(before, after).Concat(SpecParts.Changed(before, after).Select(NameOf));
 
-    internal static string NameOf(SpecPart part) => TerminalText.Printable($"{part.Group} {part.Name}".TrimEnd());
+    public static string NameOf(SpecPart part) => TerminalText.Printable($"{part.Group} {part.Name}".TrimEnd());
 
     /// <summary>Joining or leaving the ingress network is no release, but needs new tasks like a restart.</summary>
     internal static bool MakeRevision(ServiceSpec before, ServiceSpec after) =>

@@ -6,7 +6,7 @@ using Swarm.Model;
 
 namespace Swarm.Manager.History;
 
-internal enum PartOf
+public enum PartOf
 {
     /// <summary>It describes a task. A change makes a revision, and a rollback restores it.</summary>
     Release,
@@ -19,7 +19,7 @@ internal enum PartOf
 }
 
 /// <summary>Says of each field and label of a spec whether it belongs to the release or to the service's settings.</summary>
-internal static class SpecParts
+public static class SpecParts
 {
     /// <summary>Labels that Swarm does not know are settings.</summary>
     internal static readonly ILookup<PartOf, string> Labels = new (PartOf Part, string Names)[]
@@ -63,7 +63,7 @@ internal static class SpecParts
     );
 
     /// <summary>Returns the parts besides the task's template in which two specs differ.</summary>
-    internal static IEnumerable<SpecPart> Changed(ServiceSpec before, ServiceSpec after)
+    public static IEnumerable<SpecPart> Changed(ServiceSpec before, ServiceSpec after)
     {
         // The port with which a service becomes a site is also that of its earlier releases.
         var areSites = before.Annotations.Labels.ContainsKey(SiteLabels.Name) && after.Annotations.Labels.ContainsKey(SiteLabels.Name);
@@ -167,7 +167,7 @@ internal static class SpecParts
 /// <summary>The smallest thing that a command can change, such as one label.</summary>
 /// <param name="Group">Its name in the history.</param>
 /// <param name="Copy">Returns the first spec with the value of the second. Only settings are copied.</param>
-internal sealed record SpecPart(
+public sealed record SpecPart(
     PartOf Of,
     string Group,
     string Name,

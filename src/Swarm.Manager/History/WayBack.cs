@@ -8,10 +8,10 @@ namespace Swarm.Manager.History;
 /// Where a rollback without a number leads. Later changes of settings are carried into its spec, so it differs from the current one only
 /// by the change that is undone.
 /// </summary>
-internal sealed record WayBack(int Revision, ServiceSpec Spec)
+public sealed record WayBack(int Revision, ServiceSpec Spec)
 {
     /// <summary>A restart can be taken back until it has succeeded. From then on, it is no change.</summary>
-    internal static WayBack? Of(Service service)
+    public static WayBack? Of(Service service)
     {
         if (service.History.Find(service.History.Current) is { State: not RevisionState.Stable, Restarted: { } origin })
         {
@@ -22,11 +22,11 @@ internal sealed record WayBack(int Revision, ServiceSpec Spec)
     }
 
     /// <summary>Returns whether Docker's previous spec is the current one, because the last request has changed nothing.</summary>
-    internal static bool IsRepeated(Service service) =>
+    public static bool IsRepeated(Service service) =>
         service.RepeatedAt > 0 && service.RepeatedAt == service.SpecVersion && !new UpdateTerms(service).IsUnfinished;
 
     /// <summary>Returns 0 if there is no way back.</summary>
-    internal static int RevisionOf(Service service) => Of(service)?.Revision ?? 0;
+    public static int RevisionOf(Service service) => Of(service)?.Revision ?? 0;
 
     /// <summary>Returns what is stored as the previous spec when a service gets a new one.</summary>
     internal static WayBack? After(Service service, ServiceSpec spec, int revision)

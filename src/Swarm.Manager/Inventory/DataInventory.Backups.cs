@@ -4,10 +4,10 @@ using Swarm.Model.Templates;
 namespace Swarm.Manager.Inventory;
 
 /// <summary>What a backup must know about a piece of data, and what it has recorded.</summary>
-internal sealed partial class DataInventory
+public sealed partial class DataInventory
 {
     /// <summary>Returns the slots whose tasks on a node mount an item. All data of a slot is saved in one freeze.</summary>
-    internal IEnumerable<string> SlotsOf(DataItem item, string nodeId)
+    public IEnumerable<string> SlotsOf(DataItem item, string nodeId)
     {
         if (item.IsContent || View.Nodes.Find(nodeId) is not { } node)
         {
@@ -28,7 +28,7 @@ internal sealed partial class DataInventory
     }
 
     /// <summary>Returns false if only earlier revisions need an item, or none.</summary>
-    internal bool IsInUse(DataItem item) =>
+    public bool IsInUse(DataItem item) =>
         item.Users.Any(user => View.Services.FindByName(user.Service) is { } service && user.Revisions.Contains(service.History.Current));
 
     private static IEnumerable<string> SourcesOf(SwarmTask task) =>

@@ -6,7 +6,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Inventory;
 
 /// <summary>The data that managers store: sent files, images and repositories.</summary>
-internal sealed partial class DataInventory
+public sealed partial class DataInventory
 {
     private const int ShortDigest = 12;
 
@@ -14,25 +14,25 @@ internal sealed partial class DataInventory
     private static readonly TableIndex<Service> ByContent = new(service => ContentNeedsOf(service).Select(need => DigestOf(need.Source)));
 
     /// <summary>One name for each image that a revision needs.</summary>
-    internal IEnumerable<string> NeededImages =>
+    public IEnumerable<string> NeededImages =>
         from key in view.Services.In(ByContent).Keys.Union(StagedNeeds.Select(need => DigestOf(need.Source)))
         from need in NeedsOf(key).Take(1)
         where need.Kind == DataKind.Image
         select need.Source;
 
     /// <summary>The manifests that no outside registry has.</summary>
-    internal IEnumerable<RegistryManifest> OwnManifests =>
+    public IEnumerable<RegistryManifest> OwnManifests =>
         view.RegistryManifests.Where(manifest => !RegistryMirror.Contains(manifest.Repository));
 
-    internal IEnumerable<string> ArchiveDigests =>
+    public IEnumerable<string> ArchiveDigests =>
         view.Secrets.Select(secret => secret.Annotations.Labels.GetValueOrDefault(ProjectLabels.Blob)).OfType<string>();
 
     /// <summary>What the steps of deployments need that have not begun.</summary>
     private List<Need> StagedNeeds => field ??= [.. view.StagedServices().SelectMany(ContentNeedsOf)];
 
-    internal static string DigestOf(string image) => image[(image.IndexOf('@', StringComparison.Ordinal) + 1)..];
+    public static string DigestOf(string image) => image[(image.IndexOf('@', StringComparison.Ordinal) + 1)..];
 
-    internal static IEnumerable<string> DigestsOf(IEnumerable<RegistryManifest> manifests) =>
+    public static IEnumerable<string> DigestsOf(IEnumerable<RegistryManifest> manifests) =>
         manifests.SelectMany(manifest => manifest.References.Append(manifest.Digest)).Distinct();
 
     /// <summary>Returns the digests of the manifests that the registry must keep for revisions and tasks.</summary>
@@ -58,7 +58,7 @@ internal sealed partial class DataInventory
     }
 
     /// <summary>Returns the images of services that the managers do not store.</summary>
-    internal IEnumerable<string> OutsideImages()
+    public IEnumerable<string> OutsideImages()
     {
         var stored = OwnManifests.Select(manifest => manifest.Digest).ToHashSet();
         var images = Services.Select(service => service.Spec.Task.Container.Image).Where(image => !stored.Contains(DigestOf(image)));
@@ -71,7 +71,7 @@ internal sealed partial class DataInventory
     internal IEnumerable<DataItem> Content(Func<ImmutableArray<string>, bool> isWanted) =>
         [.. Files(isWanted), .. Images(isWanted), .. Repositories(isWanted)];
 
-    internal IEnumerable<DataItem> Stranded() =>
+    public IEnumerable<DataItem> Stranded() =>
         Content()
             .Where(item => item.IsNeeded && !item.Parts.All(holders => holders.Any(id => view.Nodes.Find(id)?.Role == NodeRole.Manager)));
 

@@ -5,10 +5,10 @@ using Swarm.Model;
 namespace Swarm.Manager.Inventory;
 
 /// <summary>The questions that a deployment asks before it changes a service.</summary>
-internal sealed partial class DataInventory
+public sealed partial class DataInventory
 {
     /// <summary>Returns the nodes with the data of a mount's source, whether a service still needs it or not.</summary>
-    internal IEnumerable<string> HoldersOf(string source, Service user)
+    public IEnumerable<string> HoldersOf(string source, Service user)
     {
         var names = ServiceNeeds.NamesOf(Map, user, source).ToList();
         var recorded = names.SelectMany(Map.Named).Where(volume => volume.HasData()).Select(volume => volume.NodeId).Distinct().ToList();
@@ -24,7 +24,7 @@ internal sealed partial class DataInventory
 
     /// <summary>Describes data that cannot move, on a node that the new spec of a service excludes.</summary>
     /// <param name="before">Where the service could run before.</param>
-    internal IEnumerable<(string Source, string Description)> LeftBehindBy(Service service, Placement before)
+    public IEnumerable<(string Source, string Description)> LeftBehindBy(Service service, Placement before)
     {
         var next = VolumeMap.Prototype(service, 1);
         var old = next with { Spec = next.Spec with { Placement = before } };

@@ -5,7 +5,7 @@ using Swarm.Model.Templates;
 namespace Swarm.Manager.Inventory;
 
 /// <summary>The data that has no record of its own.</summary>
-internal sealed partial class DataInventory
+public sealed partial class DataInventory
 {
     /// <summary>Lists those that end with their tasks. The others have records.</summary>
     private IEnumerable<DataItem> AnonymousVolumes() =>

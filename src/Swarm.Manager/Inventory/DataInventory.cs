@@ -9,18 +9,18 @@ namespace Swarm.Manager.Inventory;
 /// Says which data the cluster has, who needs it and where it is (docs/reference/inventory.md). It reads one view of the store, and keeps
 /// nothing of its own. An instance is for one thread.
 /// </summary>
-internal sealed partial class DataInventory(StoreView view)
+public sealed partial class DataInventory(StoreView view)
 {
     /// <summary>The services of which any revision needs a volume.</summary>
-    internal static readonly TableIndex<Service> WithVolumes = TableIndex<Service>.Where(service =>
+    public static readonly TableIndex<Service> WithVolumes = TableIndex<Service>.Where(service =>
         !service.PendingDelete && ServiceNeeds.Of(service).Any(need => need.Kind is DataKind.Volume or DataKind.LocalVolume)
     );
 
-    internal StoreView View => view;
+    public StoreView View => view;
 
-    internal VolumeMap Map { get; } = new(view);
+    public VolumeMap Map { get; } = new(view);
 
-    internal IEnumerable<DataItem> All =>
+    public IEnumerable<DataItem> All =>
         [.. Volumes(), .. WithBackups([.. LocalVolumes(), .. AnonymousVolumes(), .. BindMounts()]), .. Content()];
 
     /// <summary>What revisions need of each named volume, by its name.</summary>
@@ -45,7 +45,7 @@ internal sealed partial class DataInventory(StoreView view)
 
     private IEnumerable<Service> Services => view.Services.Where(service => !service.PendingDelete);
 
-    internal IEnumerable<DataItem> On(string nodeId) => All.Where(item => item.Parts.Any(holders => holders.Contains(nodeId)));
+    public IEnumerable<DataItem> On(string nodeId) => All.Where(item => item.Parts.Any(holders => holders.Contains(nodeId)));
 
     internal List<DataItem> LastCopiesOn(string nodeId) => [.. All.Where(item => item.HasLastCopyOn(view, nodeId))];
 

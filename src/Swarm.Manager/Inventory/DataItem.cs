@@ -4,7 +4,7 @@ using Swarm.Store;
 
 namespace Swarm.Manager.Inventory;
 
-internal enum DataKind
+public enum DataKind
 {
     /// <summary>A named volume whose current copy the cluster records.</summary>
     Volume,
@@ -24,16 +24,16 @@ internal enum DataKind
     Repository,
 }
 
-internal sealed record DataUser(string Service, ImmutableArray<int> Revisions);
+public sealed record DataUser(string Service, ImmutableArray<int> Revisions);
 
 /// <summary>A copy that is behind the data.</summary>
 /// <param name="NodeId">Empty for a backup.</param>
-internal sealed record EarlierCopy(string Kind, string NodeId, DateTimeOffset At);
+public sealed record EarlierCopy(string Kind, string NodeId, DateTimeOffset At);
 
 /// <summary>One piece of data.</summary>
 /// <param name="Id">Identifies it within its kind.</param>
 /// <param name="Parts">For each part, the ids of the nodes that hold it. Only content of the registry has several parts.</param>
-internal sealed record DataItem(
+public sealed record DataItem(
     DataKind Kind,
     string Id,
     string Name,
@@ -43,20 +43,20 @@ internal sealed record DataItem(
 {
     internal IReadOnlyList<EarlierCopy> Copies { get; init; } = [];
 
-    internal DateTimeOffset? BackedUpAt { get; init; }
+    public DateTimeOffset? BackedUpAt { get; init; }
 
     /// <summary>Whether it is on a file server. Its holder is then only a node that can read it.</summary>
-    internal bool IsOnServer { get; init; }
+    public bool IsOnServer { get; init; }
 
     /// <summary>Whether the managers store it. A leave deletes such data, and spares all other.</summary>
-    internal bool IsContent => Kind is DataKind.Files or DataKind.Image or DataKind.Repository;
+    public bool IsContent => Kind is DataKind.Files or DataKind.Image or DataKind.Repository;
 
     /// <summary>The registry also serves users outside the cluster.</summary>
     internal bool IsNeeded => Users.Count > 0 || Kind == DataKind.Repository;
 
-    internal IEnumerable<string> Holders => Parts.SelectMany(holders => holders).Distinct();
+    public IEnumerable<string> Holders => Parts.SelectMany(holders => holders).Distinct();
 
-    internal string KindName =>
+    public string KindName =>
         Kind switch
         {
             DataKind.LocalVolume => "local volume",
@@ -65,10 +65,10 @@ internal sealed record DataItem(
             _ => Kind.ToString().ToLowerInvariant(),
         };
 
-    internal string Description => Users is [var first, ..] ? $"{KindName} {Name} of service {first.Service}" : $"{KindName} {Name}";
+    public string Description => Users is [var first, ..] ? $"{KindName} {Name} of service {first.Service}" : $"{KindName} {Name}";
 
     /// <summary>A copy on a node that is down may never be seen again, so it does not count.</summary>
-    internal static bool IsInReach(StoreView view, string nodeId) =>
+    public static bool IsInReach(StoreView view, string nodeId) =>
         view.Nodes.Find(nodeId)?.Status.State is NodeState.Ready or NodeState.Suspect;
 
     /// <summary>Only content has other holders. A former manager among them may be leaving at the same time.</summary>
@@ -80,7 +80,7 @@ internal sealed record DataItem(
         );
 
     /// <summary>Returns the newest of the copies and backups that would outlive a node.</summary>
-    internal EarlierCopy? FallbackWithout(StoreView view, string nodeId) =>
+    public EarlierCopy? FallbackWithout(StoreView view, string nodeId) =>
         Copies
             .Where(copy => copy.NodeId != nodeId && IsInReach(view, copy.NodeId))
             .Concat(BackedUpAt is { } at ? [new EarlierCopy("backup", "", at)] : [])

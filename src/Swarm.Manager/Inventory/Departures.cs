@@ -11,7 +11,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Inventory;
 
 /// <summary>Says which data a node would take with it if it left the cluster.</summary>
-internal static class Departures
+public static class Departures
 {
     /// <summary>A node that is removed by force may be in wrong hands, and must not be able to delay that for long.</summary>
     private static readonly TimeSpan RemovalPatience = TimeSpan.FromMinutes(1);
@@ -61,7 +61,7 @@ internal static class Departures
     }
 
     /// <summary>Waits for the moves away from a node that is about to be removed.</summary>
-    internal static async Task WaitAsync(IObjectStore store, string nodeId, TimeProvider time, CancellationToken cancellation)
+    public static async Task WaitAsync(IObjectStore store, string nodeId, TimeProvider time, CancellationToken cancellation)
     {
         await store.WaitUntilAsync(IsFree, RemovalPatience, time, cancellation);
 
@@ -70,7 +70,7 @@ internal static class Departures
     }
 
     /// <summary>Waits until a node that was just demoted has left the Raft group. If it was the leader, that takes an election.</summary>
-    internal static Task WaitForDemotionAsync(IObjectStore store, string nodeId, TimeProvider time, CancellationToken cancellation) =>
+    public static Task WaitForDemotionAsync(IObjectStore store, string nodeId, TimeProvider time, CancellationToken cancellation) =>
         store.WaitUntilAsync(
             view => view.Nodes.Find(nodeId) is not { Spec.Role: NodeRole.Worker, Manager: not null },
             RoleReconciler.ChangeTimeout,
@@ -78,7 +78,7 @@ internal static class Departures
             cancellation
         );
 
-    internal static DepartureResponse Of(StoreView view, string nodeId)
+    public static DepartureResponse Of(StoreView view, string nodeId)
     {
         var data = new DataInventory(view);
         var last = data.LastCopiesOn(nodeId).FindAll(item => item.IsNeeded || !item.IsContent);
@@ -89,7 +89,7 @@ internal static class Departures
         };
     }
 
-    internal static ImmutableArray<string> WarningsOf(StoreView view, string nodeId) => Of(view, nodeId).Warnings;
+    public static ImmutableArray<string> WarningsOf(StoreView view, string nodeId) => Of(view, nodeId).Warnings;
 
     /// <summary>Names the first items in one phrase, which is empty if there are none.</summary>
     internal static string Describe(IEnumerable<DataItem> items)

@@ -6,16 +6,16 @@ using Swarm.Store;
 namespace Swarm.Manager.Inventory;
 
 /// <summary>Records what only operators know about data: that it was saved, and where it is after a restore.</summary>
-internal sealed class InventoryControl(IObjectStore store)
+public sealed class InventoryControl(IObjectStore store)
 {
-    internal Task RecordSetAsync(DateTimeOffset at, bool isComplete, CancellationToken cancellation) =>
+    public Task RecordSetAsync(DateTimeOffset at, bool isComplete, CancellationToken cancellation) =>
         UpdateAsync(
             view => view.Cluster! with { BackedUpAt = at, CompleteBackupAt = isComplete ? at : view.Cluster.CompleteBackupAt },
             cancellation
         );
 
     /// <summary>Does nothing for a volume or a path that the inventory does not list.</summary>
-    internal Task RecordVolumeAsync(string name, string nodeId, VolumeBackup backup, CancellationToken cancellation) =>
+    public Task RecordVolumeAsync(string name, string nodeId, VolumeBackup backup, CancellationToken cancellation) =>
         UpdateAsync(
             view =>
             {
@@ -52,7 +52,7 @@ internal sealed class InventoryControl(IObjectStore store)
 
     /// <summary>Lets the tasks that wait for some data start on the node that has got its backup, even if that had no files.</summary>
     /// <param name="reference">NAME@HOST, with the host name that the backup has.</param>
-    internal Task RecordRestoreAsync(string reference, string node, CancellationToken cancellation) =>
+    public Task RecordRestoreAsync(string reference, string node, CancellationToken cancellation) =>
         UpdateAsync(
             view =>
             {
@@ -70,7 +70,7 @@ internal sealed class InventoryControl(IObjectStore store)
 
     /// <summary>Lets tasks start without data that a restore has not brought back.</summary>
     /// <inheritdoc cref="Meant"/>
-    internal Task GiveUpAsync(string reference, CancellationToken cancellation) =>
+    public Task GiveUpAsync(string reference, CancellationToken cancellation) =>
         UpdateAsync(
             view => view.Cluster! with { AwaitedData = view.Cluster.AwaitedData.RemoveRange(Meant(view, reference)) },
             cancellation
@@ -79,7 +79,7 @@ internal sealed class InventoryControl(IObjectStore store)
     /// <summary>Records the node on which an operator has put such data.</summary>
     /// <param name="has">Asks a node whether it has files there. It returns <c>null</c> if the node does not respond.</param>
     /// <inheritdoc cref="Meant"/>
-    internal async Task LocateAsync(string reference, string node, Func<Node, AwaitedData, Task<bool?>> has, CancellationToken cancellation)
+    public async Task LocateAsync(string reference, string node, Func<Node, AwaitedData, Task<bool?>> has, CancellationToken cancellation)
     {
         var seen = await store.ReadAsync(cancellation);
         var meant = Meant(seen, reference);

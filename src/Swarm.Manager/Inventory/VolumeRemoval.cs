@@ -10,7 +10,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Inventory;
 
 /// <summary>Deletes a volume on the nodes that have it. It refuses before it begins if some of the data would have to stay.</summary>
-internal sealed class VolumeRemoval(IObjectStore store, VolumeControl volumes, TimeProvider time)
+public sealed class VolumeRemoval(IObjectStore store, VolumeControl volumes, TimeProvider time)
 {
     /// <summary>How long the tasks of a removed service may take to stop.</summary>
     private static readonly TimeSpan StopPatience = TimeSpan.FromMinutes(1);
@@ -20,7 +20,7 @@ internal sealed class VolumeRemoval(IObjectStore store, VolumeControl volumes, T
     /// <param name="force">Whether a service may still need it.</param>
     /// <param name="isForAll">Whether the name also stands for several volumes with different data.</param>
     /// <exception cref="ControlException">404: no node is known to have it. 409: it is needed, in use or out of reach.</exception>
-    internal async Task<List<string>> RemoveAsync(string reference, bool force, bool isForAll, CancellationToken cancellation)
+    public async Task<List<string>> RemoveAsync(string reference, bool force, bool isForAll, CancellationToken cancellation)
     {
         var (view, parts) = (await store.ReadAsync(cancellation), reference.Split('@', 2));
         var (name, only) = (parts[0], parts is [_, var host] ? VolumeControl.NodeOf(view, host).Id : null);

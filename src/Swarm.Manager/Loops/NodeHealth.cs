@@ -4,7 +4,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Loops;
 
 /// <summary>Common rules of the control loops for tasks and nodes.</summary>
-internal static class NodeHealth
+public static class NodeHealth
 {
     /// <summary>How long the tasks of a node that is Down are left alone if replacing them would probably do harm.</summary>
     internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(45);
@@ -58,7 +58,7 @@ internal static class NodeHealth
     internal static DateTimeOffset UnsuitableSince(Node node) => node.DrainedAt ?? node.Meta.UpdatedAt;
 
     /// <summary>Returns whether the node is ready for tasks: neither paused nor drained.</summary>
-    internal static bool TakesTasks(Node node) => node.Status.State == NodeState.Ready && node.Spec.Availability == NodeAvailability.Active;
+    public static bool TakesTasks(Node node) => node.Status.State == NodeState.Ready && node.Spec.Availability == NodeAvailability.Active;
 
     /// <summary>Returns whether the node reports that its disk is full, broken or hanging.</summary>
     internal static bool IsSick(Node? node) =>

@@ -25,7 +25,7 @@ public static class ClusterRecovery
     ) => CommitAsync(store, view => Transaction(view, survivor, address, time?.GetUtcNow()), cancellation);
 
     /// <summary>Returns when a service, a task or what they use was last written. Records of nodes change without any request.</summary>
-    internal static DateTimeOffset? LastChange(StoreView view, DateTimeOffset before)
+    public static DateTimeOffset? LastChange(StoreView view, DateTimeOffset before)
     {
         IEnumerable<IStoreObject> records =
         [
@@ -44,7 +44,7 @@ public static class ClusterRecovery
     }
 
     /// <exception cref="IOException">The transaction could not be committed.</exception>
-    internal static async Task CommitAsync(IObjectStore store, Func<StoreView, StoreTransaction> decide, CancellationToken cancellation)
+    public static async Task CommitAsync(IObjectStore store, Func<StoreView, StoreTransaction> decide, CancellationToken cancellation)
     {
         try
         {
@@ -73,7 +73,7 @@ public static class ClusterRecovery
     /// <param name="heard">
     /// The highest number of a recovery that a node has reported. This one wins against it whatever the clocks say.
     /// </param>
-    internal static StoreTransaction Transaction(StoreView view, string survivor, string address, DateTimeOffset? now, long heard)
+    public static StoreTransaction Transaction(StoreView view, string survivor, string address, DateTimeOffset? now, long heard)
     {
         var cluster = ClusterOf(view);
         var self = view.Nodes.Find(survivor)

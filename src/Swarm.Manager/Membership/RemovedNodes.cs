@@ -7,7 +7,7 @@ namespace Swarm.Manager.Membership;
 /// Tracks nodes that were removed from the cluster, whose calls are rejected. A node that is merely unknown may be new
 /// to this manager's replica.
 /// </summary>
-public static class RemovedNodes
+internal static class RemovedNodes
 {
     /// <summary>
     /// Maximum number of tracked nodes. Beyond it, those whose certificates expire first are dropped; they still cannot

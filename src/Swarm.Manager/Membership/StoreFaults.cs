@@ -4,10 +4,10 @@ using Swarm.Store;
 namespace Swarm.Manager.Membership;
 
 /// <summary>Maps store failures to the errors that calling nodes receive.</summary>
-internal static class StoreFaults
+public static class StoreFaults
 {
     /// <exception cref="RpcFault"><see cref="RpcStatus.Unavailable"/>: there is no leader.</exception>
-    internal static async ValueTask<StoreView> ReadAsync(IObjectStore store, CancellationToken cancellation)
+    public static async ValueTask<StoreView> ReadAsync(IObjectStore store, CancellationToken cancellation)
     {
         try
         {

@@ -10,7 +10,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Migrations;
 
 /// <summary>Gives revisions and the record of an update to a service that an older manager has written. No task restarts for it.</summary>
-internal static class OlderServices
+public static class OlderServices
 {
     /// <summary>Stores what the service or its tasks lack, and returns whether there was anything.</summary>
     internal static bool Adopt(StoreView view, Service service, ChangeBatch batch)
@@ -44,7 +44,7 @@ internal static class OlderServices
     }
 
     /// <summary>Returns the same instance if no older manager has changed it.</summary>
-    internal static Service Adopted(Service service)
+    public static Service Adopted(Service service)
     {
         var (history, status) = (service.History, service.UpdateStatus);
         if (history.Current > 0 && history.SpecVersion == service.SpecVersion)

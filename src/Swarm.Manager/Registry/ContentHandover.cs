@@ -10,7 +10,7 @@ namespace Swarm.Manager.Registry;
 /// <summary>
 /// Copies what only one manager stores to another, before it is demoted. Its machine may be switched off right afterwards.
 /// </summary>
-internal sealed class ContentHandover(IObjectStore store, IRegistryPeers peers, TimeProvider time)
+public sealed class ContentHandover(IObjectStore store, IRegistryPeers peers, TimeProvider time)
 {
     /// <summary>A node that has just been promoted needs some seconds until it stores content.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
@@ -18,7 +18,7 @@ internal sealed class ContentHandover(IObjectStore store, IRegistryPeers peers, 
 
     /// <summary>Copies nothing from a node that is down: its demotion deletes nothing, and the quorum may depend on it.</summary>
     /// <exception cref="ControlException">No other manager takes the content.</exception>
-    internal async Task RunAsync(Node node, CancellationToken cancellation)
+    public async Task RunAsync(Node node, CancellationToken cancellation)
     {
         var data = new DataInventory(await store.ReadAsync(cancellation));
         foreach (var digest in data.ArchiveDigests.Union(DataInventory.DigestsOf(data.OwnManifests)))

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 namespace Swarm.Manager.Registry;
 
 /// <summary>Salted hashes of passwords: pbkdf2-sha512$ITERATIONS$SALT$HASH, with salt and hash as Base64.</summary>
-public static class PasswordHash
+internal static class PasswordHash
 {
     /// <summary>OWASP's recommendation for PBKDF2 with SHA-512.</summary>
     private const int Iterations = 210_000;

@@ -145,7 +145,7 @@ public sealed class RegistryCatalog(IObjectStore store)
         );
 
     /// <summary>Returns whether a push that relies on a blob or a manifest must claim it with <see cref="TryLinkAsync"/>.</summary>
-    internal static bool NeedsClaim(StoreView view, string repository, string digest) =>
+    public static bool NeedsClaim(StoreView view, string repository, string digest) =>
         view.RegistryBlobs.Find(digest)?.LinkOf(repository) is { } link
         && (!link.IsClaimed || view.Now - link.LinkedAt > RegistryRemoval.ClaimLifetime / 12);
 

@@ -6,14 +6,14 @@ using Swarm.Store;
 namespace Swarm.Manager.Registry;
 
 /// <summary>Deletes images of the registry together with the blobs that only they use, so that their room is free at once.</summary>
-internal sealed class RegistryRemoval(IObjectStore store)
+public sealed class RegistryRemoval(IObjectStore store)
 {
     /// <summary>How long a push may take to use what it has claimed. See <see cref="RepositoryLink.IsClaimed"/>.</summary>
     internal static readonly TimeSpan ClaimLifetime = TimeSpan.FromHours(1);
 
     /// <summary>Deletes a tag or a manifest, and then the image unless something else needs it.</summary>
     /// <returns>False if the repository does not contain it.</returns>
-    internal async Task<bool> RemoveAsync(string repository, string reference, CancellationToken cancellation)
+    public async Task<bool> RemoveAsync(string repository, string reference, CancellationToken cancellation)
     {
         var image = RegistryCatalog.FindManifest(await store.ReadAsync(cancellation), repository, reference);
         if (!await new RegistryCatalog(store).DeleteAsync(repository, reference, cancellation))
@@ -32,7 +32,7 @@ internal sealed class RegistryRemoval(IObjectStore store)
     /// <summary>Deletes the least recently pushed image that has no tag, or only tags beyond the configured number.</summary>
     /// <param name="helps">Tells whether the deletion of an image would make room where it is needed.</param>
     /// <returns>False if there is none, or if the automatic cleanup is off.</returns>
-    internal async Task<bool> TryEvictAsync(Func<RegistryManifest, bool> helps, CancellationToken cancellation)
+    public async Task<bool> TryEvictAsync(Func<RegistryManifest, bool> helps, CancellationToken cancellation)
     {
         if (Choose(store.View, helps) is null || await store.CommitAsync(Decide, nameTaken: null, cancellation) is not { } image)
         {

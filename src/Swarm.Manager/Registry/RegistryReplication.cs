@@ -57,10 +57,10 @@ public sealed partial class RegistryReplication(
     ) => CopyAsync(view, peers, self, digest, size, ReplicasOf(view, ""), cancellation);
 
     /// <summary>Returns how many managers must have a new blob. What the cluster has made reaches the others afterwards.</summary>
-    internal static int ReplicasOf(StoreView view, string repository) =>
+    public static int ReplicasOf(StoreView view, string repository) =>
         view.Cluster?.Registry is { } registry && !OwnRepositories.Contains(repository) ? registry.Replicas : DefaultReplicas;
 
-    internal static async Task<ImmutableArray<string>> CopyAsync(
+    public static async Task<ImmutableArray<string>> CopyAsync(
         StoreView view,
         IRegistryPeers peers,
         string self,
@@ -115,7 +115,7 @@ public sealed partial class RegistryReplication(
         view.RegistryBlobs.Find(digest) is { } blob ? Request(blob.Id, blob.Size, SourcesOf(view, blob)) : null;
 
     /// <summary>Managers that are up.</summary>
-    internal static IEnumerable<Node> Ready(StoreView view) =>
+    public static IEnumerable<Node> Ready(StoreView view) =>
         view.Nodes.Where(node => node.Role == NodeRole.Manager && node.Status.State == NodeState.Ready);
 
     /// <summary>A former manager still serves what it has stored.</summary>
@@ -140,7 +140,7 @@ public sealed partial class RegistryReplication(
         CancellationToken cancellation
     ) => peers.StoreBlobAsync(TaskExecs.AddressOf(target), target.Id, Request(digest, size, sources), cancellation);
 
-    internal static StoreBlobRequest Request(string digest, long size, IEnumerable<Node> sources) =>
+    public static StoreBlobRequest Request(string digest, long size, IEnumerable<Node> sources) =>
         new()
         {
             Digest = digest,

@@ -4,13 +4,13 @@ namespace Swarm.Model.Migrations;
 /// Derives facts from the sentences of older nodes and managers, which have no fields for them. No other code may read our own sentences.
 /// The texts here are those of released versions, and do not follow a new wording.
 /// </summary>
-internal static class OlderTexts
+public static class OlderTexts
 {
     /// <summary>Returns the obstacle of a status that an older version may have reported or stored.</summary>
-    internal static TaskObstacle ObstacleOf(TaskStatus status) =>
+    public static TaskObstacle ObstacleOf(TaskStatus status) =>
         status.Obstacle == TaskObstacle.None ? ObstacleOf(status.State, status.Message, status.Error) : status.Obstacle;
 
-    internal static TaskObstacle ObstacleOf(TaskState state, string message, string error) =>
+    public static TaskObstacle ObstacleOf(TaskState state, string message, string error) =>
         state switch
         {
             TaskState.New when error.Length > 0 => TaskObstacle.Allocation,
@@ -48,7 +48,7 @@ internal static class OlderTexts
         };
 
     /// <summary>Returns why an update has failed, by the message of its status.</summary>
-    internal static (UpdateCause Cause, string Text) CauseOf(string message) =>
+    public static (UpdateCause Cause, string Text) CauseOf(string message) =>
         message.Split("; the rollback is ")[0].Split(" due to ", 2) switch
         {
             [_, var text] when text.StartsWith("a task that did not start", StringComparison.Ordinal) => (UpdateCause.Deadline, text),
@@ -58,7 +58,7 @@ internal static class OlderTexts
         };
 
     /// <summary>Returns what an update waits for, by the message of its status.</summary>
-    internal static UpdateObstacle WaitOf(string message) =>
+    public static UpdateObstacle WaitOf(string message) =>
         message.Split(" is waiting", 2).ElementAtOrDefault(1)?.Split(' ', ':') switch
         {
             null => UpdateObstacle.None,
@@ -69,6 +69,6 @@ internal static class OlderTexts
             _ => UpdateObstacle.Start,
         };
 
-    internal static bool HasFailedEverywhere(string message) =>
+    public static bool HasFailedEverywhere(string message) =>
         message.Split(' ') is [.., var count, "of", var all, "new", "tasks", "failed"] && count == all;
 }

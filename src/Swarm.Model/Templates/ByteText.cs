@@ -7,7 +7,7 @@ namespace Swarm.Model.Templates;
 /// Go's strings hold any bytes. Here, a byte that is not UTF-8 becomes half of a surrogate pair, which no valid text has. Other encoders
 /// replace it with U+FFFD.
 /// </summary>
-internal static class ByteText
+public static class ByteText
 {
     private const int FirstLowSurrogate = 0xDC00;
 
@@ -24,7 +24,7 @@ internal static class ByteText
         return text.ToString();
     }
 
-    internal static ReadOnlyMemory<byte> Encode(ReadOnlySpan<char> text)
+    public static ReadOnlyMemory<byte> Encode(ReadOnlySpan<char> text)
     {
         var bytes = new ArrayBufferWriter<byte>();
         while (!text.IsEmpty)

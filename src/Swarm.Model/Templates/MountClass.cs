@@ -1,7 +1,7 @@
 namespace Swarm.Model.Templates;
 
 /// <summary>How many copies of a mount's source the tasks of a service use.</summary>
-internal enum MountCopies
+public enum MountCopies
 {
     One,
     PerSlot,
@@ -18,20 +18,20 @@ internal enum MountCopies
 /// behind a path or the name of a volume, so its report may <see cref="With">correct</see> the spec.
 /// </summary>
 /// <param name="Source">The path, or else the name of the volume. It may be a template.</param>
-internal sealed record MountClass(Mount Mount, MountPlace Place, string Source, bool Writes, MountCopies Copies)
+public sealed record MountClass(Mount Mount, MountPlace Place, string Source, bool Writes, MountCopies Copies)
 {
-    internal const string ScaleLabel = "swarm.scale";
+    public const string ScaleLabel = "swarm.scale";
 
     /// <summary>Whether the user has declared that its data may be lost.</summary>
-    internal bool IsDisposable { get; private init; }
+    public bool IsDisposable { get; private init; }
 
     /// <summary>Whether the user has declared that all nodes have the same files, and that several tasks may write to them.</summary>
-    internal bool IsShared { get; private init; }
+    public bool IsShared { get; private init; }
 
-    internal bool HoldsData => Place != MountPlace.Nowhere && Writes && !IsDisposable;
+    public bool HoldsData => Place != MountPlace.Nowhere && Writes && !IsDisposable;
 
     /// <summary>Whether one slot has the data to itself. A plain volume is on one node, whatever a label says or a task may do.</summary>
-    internal bool IsOwned =>
+    public bool IsOwned =>
         Copies is MountCopies.One or MountCopies.PerSlot
         && Place switch
         {
@@ -41,12 +41,12 @@ internal sealed record MountClass(Mount Mount, MountPlace Place, string Source, 
         };
 
     /// <summary>Whether replicas would each write their own copy, although the user has not said so.</summary>
-    internal bool IsSplit =>
+    public bool IsSplit =>
         Copies == MountCopies.PerReplica && HoldsData && !IsShared && Place is MountPlace.Volume or MountPlace.Path or MountPlace.Device;
 
-    internal static IEnumerable<MountClass> AllOf(ServiceSpec service) => service.Task.Container.Mounts.Select(mount => Of(service, mount));
+    public static IEnumerable<MountClass> AllOf(ServiceSpec service) => service.Task.Container.Mounts.Select(mount => Of(service, mount));
 
-    internal static MountClass Of(ServiceSpec service, Mount mount)
+    public static MountClass Of(ServiceSpec service, Mount mount)
     {
         var labels = service.Annotations.Labels;
         var (place, source, writes) = Locate(mount);
@@ -67,7 +67,7 @@ internal sealed record MountClass(Mount Mount, MountPlace Place, string Source, 
     }
 
     /// <summary>Classifies a mount on a node, which knows only the task and not its service.</summary>
-    internal static MountClass Of(SwarmTask task, Mount mount) =>
+    public static MountClass Of(SwarmTask task, Mount mount) =>
         Of(
             new ServiceSpec
             {
@@ -79,19 +79,19 @@ internal sealed record MountClass(Mount Mount, MountPlace Place, string Source, 
         );
 
     /// <summary>Returns the mount of an anonymous volume, which the spec lacks if the volume is the image's.</summary>
-    internal static Mount At(TaskSpec spec, string target) =>
+    public static Mount At(TaskSpec spec, string target) =>
         spec.Container.Mounts.FirstOrDefault(mount => mount.Target.TrimEnd('/') == target)
         ?? new() { Type = MountType.Volume, Target = target };
 
-    internal static string SourceOf(Mount mount) => Locate(mount).Source;
+    public static string SourceOf(Mount mount) => Locate(mount).Source;
 
     /// <summary>Returns whether a service runs one lasting task. The anonymous volumes of any other end with their tasks.</summary>
-    internal static bool IsSingle(ServiceSpec service) =>
+    public static bool IsSingle(ServiceSpec service) =>
         service is { Mode: ServiceMode.Replicated, Replicas: <= 1 }
         && service.Annotations.Labels.GetValueOrDefault(ScaleLabel) is null or "off";
 
     /// <summary>Returns the class with what a node has found behind the source.</summary>
-    internal MountClass With(Storage found) =>
+    public MountClass With(Storage found) =>
         (Place == MountPlace.Nowhere ? Storage.None : found) switch
         {
             Storage.Plain => this with { Place = MountPlace.Volume, Source = Mount.Source },

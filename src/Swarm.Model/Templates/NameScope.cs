@@ -2,9 +2,9 @@ namespace Swarm.Model.Templates;
 
 /// <summary>What the source of a mount depends on. Its expansions show that, however its template is written.</summary>
 /// <param name="Name">The expansion for the task. It is empty if the template is invalid, which the node reports.</param>
-internal readonly record struct NameScope(string Name, bool IsPerSlot, bool IsPerNode, bool IsPerTask)
+public readonly record struct NameScope(string Name, bool IsPerSlot, bool IsPerNode, bool IsPerTask)
 {
-    internal static NameScope Of(SwarmTask task, string source)
+    public static NameScope Of(SwarmTask task, string source)
     {
         if (!source.Contains("{{", StringComparison.Ordinal))
         {

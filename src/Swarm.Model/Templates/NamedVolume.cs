@@ -5,7 +5,7 @@ namespace Swarm.Model.Templates;
 public sealed record NamedVolume(string Name, bool IsPerSlot, Mount Mount)
 {
     /// <summary>Whether its mount has no source, so that only the cluster's record gives it its name.</summary>
-    internal bool IsAnonymous => Mount.Source.Length == 0;
+    public bool IsAnonymous => Mount.Source.Length == 0;
 
     /// <summary>Returns whether tasks of this spec may have such volumes. It expands no template.</summary>
     public static bool MayBeIn(TaskSpec spec) => spec.Container.Mounts.Any(IsLocal);
@@ -19,7 +19,7 @@ public sealed record NamedVolume(string Name, bool IsPerSlot, Mount Mount)
     public static bool IsMountedBy(SwarmTask task, string name) => NamesIn(task).Contains(name);
 
     /// <summary>Also names the anonymous volumes that the task was given, or has reported.</summary>
-    internal static IEnumerable<string> NamesIn(SwarmTask task) =>
+    public static IEnumerable<string> NamesIn(SwarmTask task) =>
         Of(task)
             .Select(volume => volume.Name)
             .Concat(KeptVolumes.Parse(task.InheritedVolumes).Concat(KeptVolumes.UsedBy(task)).Select(volume => volume.Name));

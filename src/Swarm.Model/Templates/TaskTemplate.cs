@@ -79,7 +79,7 @@ public sealed class TaskTemplate
     }
 
     /// <summary>Returns an instance with which to test the templates of a service that has no task yet.</summary>
-    internal static TaskTemplate OfSample(Annotations service) =>
+    public static TaskTemplate OfSample(Annotations service) =>
         new(
             new SwarmTask
             {
@@ -95,7 +95,7 @@ public sealed class TaskTemplate
         );
 
     /// <summary>Returns the template that expands to this very text.</summary>
-    internal static string Quote(string text) => text.Replace("{{", "{{`{{`}}", StringComparison.Ordinal);
+    public static string Quote(string text) => text.Replace("{{", "{{`{{`}}", StringComparison.Ordinal);
 
     private string Execute(Template template, Dictionary<string, TemplateFunction>? functions)
     {

@@ -52,7 +52,7 @@ public sealed class BridgeNetworks : IAsyncDisposable
     public ImmutableDictionary<string, string> Failed => _stack.Pending.Failed;
 
     /// <summary>The host's other firewalls.</summary>
-    internal Firewalls.OtherFirewalls OtherFirewalls => _stack.OtherFirewalls;
+    public Firewalls.OtherFirewalls OtherFirewalls => _stack.OtherFirewalls;
 
     /// <summary>
     /// Creates the bridges and their rules, and takes over containers of an earlier run whose namespaces still exist.
@@ -147,7 +147,7 @@ public sealed class BridgeNetworks : IAsyncDisposable
     /// <summary>Tries the encrypted data path, and returns the ids of the nodes whose datagrams do not arrive.</summary>
     /// <param name="nodes">Has all nodes as its peers.</param>
     /// <exception cref="NetworkFault">This node cannot encrypt its networks.</exception>
-    internal async Task<List<string>> TryEncryptionAsync(string nodeId, NetworkTable nodes, CancellationToken cancellation)
+    public async Task<List<string>> TryEncryptionAsync(string nodeId, NetworkTable nodes, CancellationToken cancellation)
     {
         var links = _stack.OverlayLinks;
         var trial = await _loop.RunAsync(() => Task.FromResult(links.BeginTrial(nodeId, nodes, Tables.Values)), cancellation);

@@ -86,7 +86,7 @@ public sealed record BridgeOptions(string RunFolder, string InstanceId)
     public bool Forwards { get; init; } = true;
 
     /// <summary>--ip-forward-no-drop: a host on which the daemon enables forwarding routes for other machines too.</summary>
-    internal bool ForwardsForOthers { get; init; }
+    public bool ForwardsForOthers { get; init; }
 
     /// <summary>Bytes; 0 takes the MTU of the default route's link.</summary>
     public int Mtu { get; init; }

@@ -5,7 +5,7 @@ using Swarm.Networking.Netlink;
 namespace Swarm.Networking.Connections;
 
 /// <summary>Tries whether this kernel can abort a socket. Its errors do not tell: a missing module looks like a missing socket.</summary>
-internal static class AbortTrial
+public static class AbortTrial
 {
     /// <summary>Returns why it cannot, or <c>null</c> if it can.</summary>
     public static string? FindObstacle()

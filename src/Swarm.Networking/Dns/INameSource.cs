@@ -3,7 +3,7 @@ using System.Net;
 namespace Swarm.Networking.Dns;
 
 /// <summary>Resolves names for containers. Safe for concurrent use.</summary>
-public interface INameSource
+internal interface INameSource
 {
     /// <summary>Returns the addresses of a name, of both families, or `null` if the name is unknown here.</summary>
     /// <param name="client">The container that asks.</param>

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Swarm.Networking.Firewalls;
 
 /// <summary>Reads what `nft list` prints.</summary>
-internal static partial class ListedRules
+public static partial class ListedRules
 {
     /// <summary>Without libxtables, nft prints the target of iptables.</summary>
     public const string RefusalPattern = @"(counter (packets \d+ bytes \d+ )?)?(drop|reject|(# )?xt[ _](target ""?)?REJECT)\b";

@@ -11,7 +11,7 @@ namespace Swarm.Networking.Firewalls;
 /// it for them. Runs no program on a host without such a firewall. Owned by one loop.
 /// </summary>
 /// <param name="bridge">The default bridge, which tells the daemons of a namespace apart.</param>
-internal sealed class OtherFirewalls(NetworkNamespace host, HostTables tables, string bridge, ConditionBoard conditions, TimeProvider time)
+public sealed class OtherFirewalls(NetworkNamespace host, HostTables tables, string bridge, ConditionBoard conditions, TimeProvider time)
 {
     private const string Topic = "other firewall";
 

@@ -51,7 +51,7 @@ public sealed partial class FloatingAddresses(string bridge, Random random, Time
     /// Passes this node's addresses to others as soon as their open connections have ended, or after <paramref name="limit"/>. Until
     /// <paramref name="drained"/> is cancelled, the node then holds an address only if no other node can.
     /// </summary>
-    internal Task HandOverAsync(TimeSpan limit, CancellationToken drained)
+    public Task HandOverAsync(TimeSpan limit, CancellationToken drained)
     {
         Take(Stance.Reluctant, drained);
         drained.Register(() => Take(Stance.Willing, CancellationToken.None));

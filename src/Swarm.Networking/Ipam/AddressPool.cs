@@ -9,7 +9,7 @@ namespace Swarm.Networking.Ipam;
 /// existing endpoints are reserved again. Allocation continues after the last allocated address, so that released
 /// addresses are not reused at once: neighbour caches and open connections may still refer to them.
 /// </summary>
-public sealed class AddressPool
+internal sealed class AddressPool
 {
     public const int ShortestPrefix = 8;
 

@@ -6,7 +6,7 @@ namespace Swarm.Networking.Netlink;
 /// <summary>A connection as the kernel tracks it.</summary>
 /// <param name="Port">The port that the client sends to; 0 for protocols without ports.</param>
 /// <param name="AnsweredBy">The address that receives the client's packets after translation.</param>
-public sealed record Flow(ProtocolType Protocol, int Port, IPAddress AnsweredBy, byte[] Tuple, byte[] Id)
+internal sealed record Flow(ProtocolType Protocol, int Port, IPAddress AnsweredBy, byte[] Tuple, byte[] Id)
 {
     /// <summary>Whether it is a TCP connection that the server has answered, and that therefore cannot move to another.</summary>
     internal bool IsConnected { get; init; }

@@ -11,7 +11,7 @@ namespace Swarm.Networking.Netlink;
 /// and a listing walks all of it, which takes 10 ms and more even for few entries. Callers should therefore combine
 /// their requests. Not thread-safe.
 /// </summary>
-public sealed class FlowSocket : IDisposable
+internal sealed class FlowSocket : IDisposable
 {
     /// <summary>Maximum number of addresses for which one deletion per address is faster than a listing.</summary>
     private const int MaxFiltered = 16;

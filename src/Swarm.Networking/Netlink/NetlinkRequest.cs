@@ -8,7 +8,7 @@ namespace Swarm.Networking.Netlink;
 /// <summary>
 /// Builds a netlink message: header, fixed part, attributes (netlink(7)). Numbers are in the machine's byte order.
 /// </summary>
-internal sealed class NetlinkRequest
+public sealed class NetlinkRequest
 {
     /// <summary>Larger than any message here. Catches loops that do not end.</summary>
     private const int MaximumBytes = 4096;

@@ -5,7 +5,7 @@ using static Swarm.Networking.Netlink.RouteConstants;
 
 namespace Swarm.Networking.Netlink;
 
-internal sealed unsafe partial class NetlinkSocket
+public sealed unsafe partial class NetlinkSocket
 {
     private static partial class Native
     {

@@ -5,14 +5,14 @@ using static Swarm.Networking.Netlink.RouteConstants;
 namespace Swarm.Networking.Netlink;
 
 /// <summary>Parses an object of the kernel's answer. Returns `null` to skip it.</summary>
-internal delegate T? NetlinkParser<T>(ReadOnlySpan<byte> payload)
+public delegate T? NetlinkParser<T>(ReadOnlySpan<byte> payload)
     where T : class;
 
 /// <summary>
 /// Sends netlink requests of any family and reads the kernel's answers (netlink(7)). Not thread-safe.
 /// </summary>
 /// <param name="receiveBytes">Size of the receive buffer. Sockets that never list objects need less.</param>
-internal sealed unsafe partial class NetlinkSocket(int protocol, int receiveBytes = NetlinkSocket.ReceiveBytes) : IDisposable
+public sealed unsafe partial class NetlinkSocket(int protocol, int receiveBytes = NetlinkSocket.ReceiveBytes) : IDisposable
 {
     /// <summary>The kernel sends at most 32 KiB of a listing at once (netlink_dump).</summary>
     private const int ReceiveBytes = 64 * 1024;

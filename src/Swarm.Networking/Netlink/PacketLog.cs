@@ -5,7 +5,7 @@ using static Swarm.Networking.Netlink.RouteConstants;
 namespace Swarm.Networking.Netlink;
 
 /// <summary>Receives copies of the packets that a rule of nftables logs to a group (nfnetlink_log.h). Not thread-safe.</summary>
-internal sealed class PacketLog : IDisposable
+public sealed class PacketLog : IDisposable
 {
     private const ushort Configure = (4 << 8) | 1; // NFNL_SUBSYS_ULOG, NFULNL_MSG_CONFIG
     private const ushort Command = 1; // NFULA_CFG_CMD

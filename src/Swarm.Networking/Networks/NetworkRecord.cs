@@ -122,7 +122,7 @@ public sealed record NetworkPool(
     /// <summary>The user named the subnet without a gateway. The API then shows none, or Terraform would replace the network.</summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    internal bool OmitsGateway { get; init; }
+    public bool OmitsGateway { get; init; }
 
     /// <summary>Next hop of the containers' default route.</summary>
     [JsonIgnore]

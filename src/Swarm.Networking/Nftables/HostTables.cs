@@ -8,16 +8,16 @@ using static Swarm.Networking.Netlink.RouteConstants;
 namespace Swarm.Networking.Nftables;
 
 /// <summary>Names a table of nftables.</summary>
-internal readonly record struct TableId(byte Family, string Name);
+public readonly record struct TableId(byte Family, string Name);
 
 /// <summary>A base chain that filters the packets for the host's own programs.</summary>
-internal sealed record InputChain(TableId Table, string Name, bool DropsByPolicy);
+public sealed record InputChain(TableId Table, string Name, bool DropsByPolicy);
 
 /// <summary>
 /// Writes this daemon's tables in the host's namespace, and notices when another program has changed one. The kernel gives each table
 /// and each rule a handle that it never uses again, so a saved copy that was loaded differs from the original. Owned by one loop.
 /// </summary>
-internal sealed partial class HostTables(NetworkNamespace host, ConditionBoard conditions, ILogger logger) : IDisposable
+public sealed partial class HostTables(NetworkNamespace host, ConditionBoard conditions, ILogger logger) : IDisposable
 {
     /// <summary>The purposes of a daemon's tables beside that of its bridges.</summary>
     public const string OfIngress = "ingress_",

@@ -9,7 +9,7 @@ namespace Swarm.Networking.Nftables;
 /// nft process. That is fast enough to apply it in the namespaces of all containers. A batch can be applied many times.
 /// </summary>
 /// <param name="family">NFPROTO_INET for both families, or the number of one family.</param>
-internal sealed class RuleBatch(byte family, string table)
+public sealed class RuleBatch(byte family, string table)
 {
     /// <summary>Elements per message, so that even the longest keys fit into a <see cref="NetlinkRequest"/>.</summary>
     private const int ElementsPerMessage = 40;

@@ -10,7 +10,7 @@ namespace Swarm.Networking.Nftables;
 /// Register 1 has 16 bytes, which are also addressable as <see cref="FirstWord"/> and the three words after it. <see
 /// cref="FirstWord"/> + 4 is the start of the next register.
 /// </summary>
-internal sealed class RuleExpressions(NetlinkRequest rule)
+public sealed class RuleExpressions(NetlinkRequest rule)
 {
     public const int First = 1,
         FirstWord = 8; // NFT_REG_1, NFT_REG32_00

@@ -1,7 +1,7 @@
 namespace Swarm.Networking.Nftables;
 
 /// <summary>Kind of value that the elements of a set have.</summary>
-internal enum SetValue
+public enum SetValue
 {
     /// <summary>Nothing: it is a plain set.</summary>
     None,
@@ -17,7 +17,7 @@ internal enum SetValue
 /// The types and sizes of a set's elements. The types are nft's own (datatype.h). The kernel only stores them for nft
 /// to list the set.
 /// </summary>
-internal readonly record struct SetShape(int KeyType, int KeyBytes, SetValue Value = SetValue.None, int ValueType = 0, int ValueBytes = 0)
+public readonly record struct SetShape(int KeyType, int KeyBytes, SetValue Value = SetValue.None, int ValueType = 0, int ValueBytes = 0)
 {
     public const int Integer = 4,
         Address = 7,
@@ -35,4 +35,4 @@ internal readonly record struct SetShape(int KeyType, int KeyBytes, SetValue Val
 
 /// <summary>An element of a set or map.</summary>
 /// <param name="Chain">In a map to chains, the chain.</param>
-internal readonly record struct SetElement(byte[] Key, byte[]? Value = null, string? Chain = null);
+public readonly record struct SetElement(byte[] Key, byte[]? Value = null, string? Chain = null);

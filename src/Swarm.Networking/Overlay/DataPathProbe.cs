@@ -15,7 +15,7 @@ namespace Swarm.Networking.Overlay;
 /// </summary>
 /// <remarks>A frame has its kind (1 byte) and a number (8 bytes) that the answer repeats. A question may be padded.</remarks>
 /// <param name="bridge">The default bridge, which tells the daemons of a namespace apart.</param>
-internal sealed class DataPathProbe(string bridge, Func<ImmutableDictionary<string, NetworkTable>> tables, TimeProvider time)
+public sealed class DataPathProbe(string bridge, Func<ImmutableDictionary<string, NetworkTable>> tables, TimeProvider time)
 {
     /// <summary>IEEE 802 reserves this EtherType for local use.</summary>
     private const ushort EtherType = 0x88b5;

@@ -12,7 +12,7 @@ namespace Swarm.Networking.Ports;
 /// receive nothing (see <see cref="PortSocket"/>), except on ports that a proxy serves (see <see cref="PortProxy"/>).
 /// Owned by one loop.
 /// </summary>
-public sealed class PortClaims(NetworkNamespace host, TimeProvider time, ILogger logger) : IDisposable
+internal sealed class PortClaims(NetworkNamespace host, TimeProvider time, ILogger logger) : IDisposable
 {
     /// <summary>Attempts to find a random port that is free for both families.</summary>
     private const int RandomAttempts = 32;
@@ -228,7 +228,7 @@ public sealed class PortClaims(NetworkNamespace host, TimeProvider time, ILogger
 /// <param name="HasRules">
 /// Firewall rules forward the ports. Without them, the port proxy serves all connections.
 /// </param>
-public readonly record struct PortDestination(IPAddress? Address, IPAddress? Address6, bool HasProxy = false, bool HasRules = true)
+internal readonly record struct PortDestination(IPAddress? Address, IPAddress? Address6, bool HasProxy = false, bool HasRules = true)
 {
     internal bool IsReachedFrom(AddressFamily host) =>
         host == AddressFamily.InterNetwork ? Address is not null : (Address6 ?? (HasProxy ? Address : null)) is not null;

@@ -21,7 +21,7 @@ public sealed record NodeEnvironment(string Lab, IPNetwork Network, string? Imag
             ? new(lab, network, Variable(SocketVariable))
             : null;
 
-    internal IReadOnlyList<string> Variables => [$"{LabVariable}={Lab}", $"{NetworkVariable}={Network}", $"{SocketVariable}={ImageSocket}"];
+    public IReadOnlyList<string> Variables => [$"{LabVariable}={Lab}", $"{NetworkVariable}={Network}", $"{SocketVariable}={ImageSocket}"];
 
     /// <summary>Returns what to tell the user about a failed step of a build, or null if this node has a route to the internet.</summary>
     public string? InternetAdvice()

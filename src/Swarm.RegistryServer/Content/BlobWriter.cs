@@ -11,7 +11,7 @@ namespace Swarm.RegistryServer.Content;
 /// Adds received content to a repository. When a call returns, as many managers as configured have stored it durably.
 /// </summary>
 /// <param name="nodeId">This manager's node ID.</param>
-internal sealed class BlobWriter(IObjectStore store, string nodeId, RegistryCatalog catalog, RegistryStorage storage, TimeProvider time)
+public sealed class BlobWriter(IObjectStore store, string nodeId, RegistryCatalog catalog, RegistryStorage storage, TimeProvider time)
 {
     /// <summary>Replaces the configured number of managers.</summary>
     internal int? Replicas { get; init; }
@@ -33,7 +33,7 @@ internal sealed class BlobWriter(IObjectStore store, string nodeId, RegistryCata
 
     /// <summary>Completes an upload.</summary>
     /// <exception cref="RegistryError">400: the content has another digest.</exception>
-    internal Task CommitAsync(Upload upload, Digest digest, CancellationToken cancellation) =>
+    public Task CommitAsync(Upload upload, Digest digest, CancellationToken cancellation) =>
         AddAsync(upload.Repository, digest, upload.Count, () => upload.CommitAsync(digest, cancellation), cancellation);
 
     /// <summary>Frees some of a repository's quota. Returns false if nothing can go.</summary>
@@ -41,7 +41,7 @@ internal sealed class BlobWriter(IObjectStore store, string nodeId, RegistryCata
         new RegistryRemoval(store).TryEvictAsync(image => image.Repository == repository, cancellation);
 
     /// <param name="write">Writes the content to this manager's disk.</param>
-    internal async Task AddAsync(string repository, Digest digest, long size, Func<Task> write, CancellationToken cancellation)
+    public async Task AddAsync(string repository, Digest digest, long size, Func<Task> write, CancellationToken cancellation)
     {
         while (
             repository != OwnRepositories.Images

@@ -11,14 +11,14 @@ using Swarm.Store;
 namespace Swarm.RegistryServer.Content;
 
 /// <summary>Reads the registry's content from this manager, or from another one that stores it.</summary>
-internal sealed class ContentReader(IObjectStore store, RegistryStorage storage)
+public sealed class ContentReader(IObjectStore store, RegistryStorage storage)
 {
     private const string BlobType = "application/octet-stream";
 
     private const int BufferSize = 128 << 10;
 
     /// <summary>Sends a blob. Clients may request a part of it.</summary>
-    internal async Task SendAsync(HttpContext context, RegistryBlob blob)
+    public async Task SendAsync(HttpContext context, RegistryBlob blob)
     {
         if (storage.TryOpen(blob.Id) is { } file)
         {
@@ -66,7 +66,7 @@ internal sealed class ContentReader(IObjectStore store, RegistryStorage storage)
     }
 
     /// <summary>Reads a manifest and verifies its digest.</summary>
-    internal async Task<byte[]> ReadManifestAsync(RegistryBlob blob, CancellationToken cancellation)
+    public async Task<byte[]> ReadManifestAsync(RegistryBlob blob, CancellationToken cancellation)
     {
         var digest = Digest.Parse(blob.Id);
         if (storage.Contains(digest))

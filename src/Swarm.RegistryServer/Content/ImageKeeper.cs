@@ -16,7 +16,7 @@ namespace Swarm.RegistryServer.Content;
 /// Stores the images of services that no registry has with the registry's content, so that they outlive their manager.
 /// </summary>
 /// <param name="isOwn">Returns whether this manager has built or loaded an image, given its name with a digest.</param>
-internal sealed class ImageKeeper(IObjectStore store, string nodeId, RegistryStorage storage, Func<string, bool> isOwn, TimeProvider time)
+public sealed class ImageKeeper(IObjectStore store, string nodeId, RegistryStorage storage, Func<string, bool> isOwn, TimeProvider time)
 {
     private const string Topic = "image copy";
     private const int ConcurrentImages = 4;
@@ -26,7 +26,7 @@ internal sealed class ImageKeeper(IObjectStore store, string nodeId, RegistrySto
     private readonly SharedDownloads _running = new(ConcurrentImages);
 
     /// <summary>Catches up on the images of earlier versions and of automatic updates, and on copies that have failed.</summary>
-    internal async Task RunAsync(ConditionBoard conditions, CancellationToken cancellation)
+    public async Task RunAsync(ConditionBoard conditions, CancellationToken cancellation)
     {
         var done = -1L;
         while (true)
@@ -55,7 +55,7 @@ internal sealed class ImageKeeper(IObjectStore store, string nodeId, RegistrySto
     }
 
     /// <summary>Returns when two managers have the image, if there are two. Otherwise it returns a sentence with the cause.</summary>
-    internal async Task<string?> KeepAsync(string image, CancellationToken cancellation)
+    public async Task<string?> KeepAsync(string image, CancellationToken cancellation)
     {
         if (!Digest.TryParse(DataInventory.DigestOf(image), out var digest) || IsKept(store.View, $"{digest}"))
         {

@@ -9,10 +9,10 @@ namespace Swarm.RegistryServer.Content;
 
 /// <param name="Images">The digests of an index that clients may take for manifests. An index of a build cache also lists layers.</param>
 /// <param name="Parts">What the manifest says about its references.</param>
-internal sealed record ReadManifest(RegistryManifest Record, IReadOnlyList<string> Images, IReadOnlyList<ContentDescriptor> Parts);
+public sealed record ReadManifest(RegistryManifest Record, IReadOnlyList<string> Images, IReadOnlyList<ContentDescriptor> Parts);
 
 /// <summary>Validates a pushed manifest and derives its record.</summary>
-internal static partial class ManifestReader
+public static partial class ManifestReader
 {
     /// <summary>A push may renew all references in one transaction, and each manifest of an index has two records.</summary>
     private const int MaxLayers = 500,
@@ -38,7 +38,7 @@ internal static partial class ManifestReader
 
     /// <param name="mediaType">The request's Content-Type.</param>
     /// <exception cref="RegistryError">400: the manifest is malformed or not supported.</exception>
-    internal static ReadManifest Read(string repository, byte[] content, string mediaType)
+    public static ReadManifest Read(string repository, byte[] content, string mediaType)
     {
         var document = Parse(content);
         if (document.SchemaVersion != 2)

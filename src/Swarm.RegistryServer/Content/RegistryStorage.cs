@@ -36,15 +36,15 @@ public sealed class RegistryStorage(string folder, RegistryClient client, TimePr
     internal IRegistryPeers Peers => Member?.Peers ?? throw new RpcFault(RpcStatus.Unavailable, "this node is not a manager");
 
     /// <summary>The blobs of this node's own images, which the registry stores without a second file.</summary>
-    internal BlobStore? ImageBlobs { get; init; }
+    public BlobStore? ImageBlobs { get; init; }
 
     /// <inheritdoc cref="DiskReserve.MakeRoomAsync"/>
-    internal Func<long, Task>? MakeRoomAsync { get; set; }
+    public Func<long, Task>? MakeRoomAsync { get; set; }
 
     /// <summary>The bytes of the files that this node's images do not share.</summary>
-    internal long Size => IsEmpty ? 0 : Blobs.Unleased().Where(file => ImageBlobs?.Contains(file.Digest) != true).Sum(file => file.Size);
+    public long Size => IsEmpty ? 0 : Blobs.Unleased().Where(file => ImageBlobs?.Contains(file.Digest) != true).Sum(file => file.Size);
 
-    internal BlobStore Blobs
+    public BlobStore Blobs
     {
         get
         {
@@ -55,9 +55,9 @@ public sealed class RegistryStorage(string folder, RegistryClient client, TimePr
         }
     }
 
-    internal bool IsEmpty => !Directory.Exists(folder) || !Blobs.All().Any();
+    public bool IsEmpty => !Directory.Exists(folder) || !Blobs.All().Any();
 
-    internal bool Contains(Digest digest) => Directory.Exists(folder) && Blobs.Contains(digest);
+    public bool Contains(Digest digest) => Directory.Exists(folder) && Blobs.Contains(digest);
 
     /// <summary>Opens a blob or manifest. Returns <c>null</c> if this manager does not store it.</summary>
     public Stream? TryOpen(string digest)
@@ -203,12 +203,12 @@ public sealed class RegistryStorage(string folder, RegistryClient client, TimePr
     }
 
     /// <inheritdoc cref="DeletedBlobs.DeleteAsync"/>
-    internal Task FollowDeletionsAsync(CancellationToken cancellation) =>
+    public Task FollowDeletionsAsync(CancellationToken cancellation) =>
         Member is { } member && Directory.Exists(folder) ? member.Deleted.DeleteAsync(Blobs, cancellation) : Task.CompletedTask;
 
     /// <summary>Evicts an image of which this manager has a file. Returns false if none can go.</summary>
     /// <param name="grace">Spares the images that were pushed or have lost their tag within this time.</param>
-    internal async Task<bool> TryEvictAsync(TimeSpan grace, CancellationToken cancellation)
+    public async Task<bool> TryEvictAsync(TimeSpan grace, CancellationToken cancellation)
     {
         // This also notes the newest files, while they still have their records.
         await FollowDeletionsAsync(cancellation);
@@ -226,7 +226,7 @@ public sealed class RegistryStorage(string folder, RegistryClient client, TimePr
     }
 
     /// <summary>Ensures that a disk that fills up keeps enough space for the manager's own log.</summary>
-    internal DiskReserve Reserve() => new(folder, DiskSpace.Of, "the registry") { MakeRoomAsync = MakeRoomAsync };
+    public DiskReserve Reserve() => new(folder, DiskSpace.Of, "the registry") { MakeRoomAsync = MakeRoomAsync };
 
     private async Task CopyAsync(Digest digest, StoreBlobRequest request, CancellationToken cancellation)
     {

@@ -6,8 +6,7 @@ using Swarm.RegistryServer.Http;
 namespace Swarm.RegistryServer.Content;
 
 /// <summary>A blob that a client is sending, in one or more requests. Only one request at a time may write to it.</summary>
-internal sealed class Upload(string id, string repository, string user, BlobIngest blob, DiskReserve reserve, TimeProvider time)
-    : IDisposable
+public sealed class Upload(string id, string repository, string user, BlobIngest blob, DiskReserve reserve, TimeProvider time) : IDisposable
 {
     private const int BufferSize = 256 << 10;
 
@@ -39,7 +38,7 @@ internal sealed class Upload(string id, string repository, string user, BlobInge
     /// <param name="from">Offset of the first byte, or <c>null</c> if the client did not send it.</param>
     /// <param name="makeRoom">Called with the number of bytes about to be added. Throws if they do not fit.</param>
     /// <exception cref="RegistryError">416: the chunk does not follow the previous one.</exception>
-    internal Task AppendAsync(Stream body, long? from, Func<int, Task> makeRoom, CancellationToken cancellation) =>
+    public Task AppendAsync(Stream body, long? from, Func<int, Task> makeRoom, CancellationToken cancellation) =>
         ExclusiveAsync(
             async () =>
             {

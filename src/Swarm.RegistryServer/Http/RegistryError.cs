@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 namespace Swarm.RegistryServer.Http;
 
 /// <summary>An error response with a code of the OCI distribution specification.</summary>
-internal sealed class RegistryError(int status, string code, string message) : Exception(message)
+public sealed class RegistryError(int status, string code, string message) : Exception(message)
 {
     /// <summary>The code for content that does not match its digest.</summary>
     internal const string WrongDigest = "DIGEST_INVALID";
@@ -11,7 +11,7 @@ internal sealed class RegistryError(int status, string code, string message) : E
     /// <summary>The code for a push that would exceed a quota.</summary>
     internal const string Denied = "DENIED";
 
-    internal int Status { get; } = status;
+    public int Status { get; } = status;
 
     internal string Code { get; } = code;
 

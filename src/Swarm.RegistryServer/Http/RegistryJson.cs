@@ -50,7 +50,7 @@ internal sealed record ManifestDocument
     public Dictionary<string, string>? Annotations { get; set; }
 }
 
-internal sealed record ContentDescriptor
+public sealed record ContentDescriptor
 {
     public string? MediaType { get; set; }
     public string? Digest { get; set; }

@@ -4,9 +4,9 @@ using Swarm.Rpc.Wire;
 namespace Swarm.Rpc.Clients;
 
 /// <summary>Asks any manager which last copies this node has.</summary>
-internal sealed class DepartureClient(RpcChannels channels, PeerAddressBook managers, Random random, TimeProvider time)
+public sealed class DepartureClient(RpcChannels channels, PeerAddressBook managers, Random random, TimeProvider time)
 {
-    internal Task<DepartureResponse> CheckAsync(CancellationToken cancellation) =>
+    public Task<DepartureResponse> CheckAsync(CancellationToken cancellation) =>
         new ManagerCalls(managers, random, time).CallAsync(
             (address, token) =>
                 channels.CallAsync(address, RpcMethods.CheckDeparture, new DepartureRequest(), RpcLimits.CallTimeout, token),

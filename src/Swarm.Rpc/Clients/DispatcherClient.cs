@@ -26,10 +26,10 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
     private volatile bool _hasOldConnections;
 
     /// <summary>Is called before each request for a session. After a failure, none is sent.</summary>
-    internal Func<CancellationToken, Task> BeforeAsking { get; init; } = static _ => Task.CompletedTask;
+    public Func<CancellationToken, Task> BeforeAsking { get; init; } = static _ => Task.CompletedTask;
 
     /// <summary>Gets the first message of a session before this node follows its sender. A failure ends the session.</summary>
-    internal Func<SessionMessage, CancellationToken, Task> BeforeFollowing { get; init; } = static (_, _) => Task.CompletedTask;
+    public Func<SessionMessage, CancellationToken, Task> BeforeFollowing { get; init; } = static (_, _) => Task.CompletedTask;
 
     /// <exception cref="RpcFault">
     /// No manager accepted the session (<see cref="RpcStatus.Unavailable"/>), or it was rejected or interrupted.

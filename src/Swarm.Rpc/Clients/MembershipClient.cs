@@ -50,7 +50,7 @@ public sealed class MembershipClient(RpcChannels channels, PeerAddressBook manag
     public Task LeaveManagerAsync(CancellationToken cancellation) => LeaveAsync(new LeaveManagerRequest(), cancellation);
 
     /// <summary>Leaves the Raft group and gives up the role, so that no later request adds this node. Returns whether it has.</summary>
-    internal async Task<bool> WithdrawAsync(CancellationToken cancellation) =>
+    public async Task<bool> WithdrawAsync(CancellationToken cancellation) =>
         (await LeaveAsync(new LeaveManagerRequest { Demote = true }, cancellation)).IsDemoted;
 
     private Task<LeaveManagerResponse> LeaveAsync(LeaveManagerRequest request, CancellationToken cancellation) =>

@@ -4,7 +4,7 @@ using System.Net;
 namespace Swarm.Rpc.Clients;
 
 /// <summary>Parses and formats the host:port addresses of nodes.</summary>
-public static class PeerAddress
+internal static class PeerAddress
 {
     /// <summary>The longest DNS name, a colon and a port.</summary>
     public const int MaxLength = 253 + 1 + 5;

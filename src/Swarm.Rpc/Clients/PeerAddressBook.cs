@@ -17,7 +17,7 @@ public sealed class PeerAddressBook
     /// <summary>Maximum number of managers, and of other candidates to contact.</summary>
     public const int MaxPeers = 256;
 
-    internal const string FileName = "managers";
+    public const string FileName = "managers";
 
     private static readonly ImmutableSortedDictionary<string, string> Empty = ImmutableSortedDictionary.Create<string, string>(
         StringComparer.Ordinal
@@ -70,21 +70,21 @@ public sealed class PeerAddressBook
     internal ImmutableArray<string> RemovedNodes => _history.RemovedNodes;
 
     /// <inheritdoc cref="PeerAddresses.WasRemoved"/>
-    internal bool WasRemoved => _history.WasRemoved;
+    public bool WasRemoved => _history.WasRemoved;
 
     /// <inheritdoc cref="PeerAddresses.Survivors"/>
-    internal ImmutableArray<Survivor> Survivors => _history.Survivors;
+    public ImmutableArray<Survivor> Survivors => _history.Survivors;
 
     /// <summary>Returns whether a cluster with these survivors was recovered on a node of whose removal this one was told.</summary>
-    internal bool Refuses(ImmutableArray<Survivor> survivors) => survivors.Any(one => one.IsRemovedFor(Recoveries, RemovedNodes));
+    public bool Refuses(ImmutableArray<Survivor> survivors) => survivors.Any(one => one.IsRemovedFor(Recoveries, RemovedNodes));
 
-    internal bool IsRemoved(string nodeId) => RemovedNodes.Contains(nodeId);
+    public bool IsRemoved(string nodeId) => RemovedNodes.Contains(nodeId);
 
     /// <summary>Returns whether that number belongs to a recovery that has happened since this node last followed a leader.</summary>
-    internal bool HasMissed(long? recoveries) => !_history.IsNew && recoveries > Recoveries;
+    public bool HasMissed(long? recoveries) => !_history.IsNew && recoveries > Recoveries;
 
     /// <summary>Forgets everything, and records the managers of a cluster that this node has just entered.</summary>
-    internal void Begin(ImmutableArray<ManagerAddress> managers) => Replace(managers, _ => new PeerAddresses { IsNew = true });
+    public void Begin(ImmutableArray<ManagerAddress> managers) => Replace(managers, _ => new PeerAddresses { IsNew = true });
 
     /// <summary>Records what a message of the followed leader says.</summary>
     internal void Apply(SessionMessage message)
@@ -102,7 +102,7 @@ public sealed class PeerAddressBook
             sent is { } items && !items.SequenceEqual(known) ? items : known;
     }
 
-    internal void RecordOwnRemoval(bool isRemoved) => Replace([], history => history with { WasRemoved = isRemoved });
+    public void RecordOwnRemoval(bool isRemoved) => Replace([], history => history with { WasRemoved = isRemoved });
 
     /// <summary>Returns the address of a node, whether or not it is a confirmed manager.</summary>
     public string? Find(string nodeId) => _addresses.GetValueOrDefault(nodeId) ?? _unconfirmed.GetValueOrDefault(nodeId);

@@ -44,7 +44,7 @@ public sealed class RpcChannels : IDisposable
     public Func<string, string> MapAddress { get; init; } = static address => address;
 
     /// <summary>Tells by its id whether a node was removed. Such a node cannot respond as a manager, not even with a refusal.</summary>
-    internal Func<string, bool> IsRemoved { get; init; } = static _ => false;
+    public Func<string, bool> IsRemoved { get; init; } = static _ => false;
 
     public void Dispose()
     {
@@ -80,7 +80,7 @@ public sealed class RpcChannels : IDisposable
     }
 
     /// <summary>Like <see cref="CallAsync"/>, but accepts a response only from the given node.</summary>
-    internal async Task<TResponse> CallNodeAsync<TRequest, TResponse>(
+    public async Task<TResponse> CallNodeAsync<TRequest, TResponse>(
         string address,
         string nodeId,
         RpcMethod<TRequest, TResponse> method,

@@ -32,5 +32,5 @@ public sealed record RpcServerOptions
     public Func<IReadOnlyDictionary<string, string>> Peers { get; init; } = static () => new Dictionary<string, string>();
 
     /// <summary>Describes this node to a manager that is about to recover the cluster.</summary>
-    internal Func<InquiryRequest, CancellationToken, Task<InquiryResponse>>? Describe { get; init; }
+    public Func<InquiryRequest, CancellationToken, Task<InquiryResponse>>? Describe { get; init; }
 }

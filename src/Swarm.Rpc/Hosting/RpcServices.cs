@@ -31,7 +31,7 @@ public sealed record RpcServices
     public IRegistryStorage? RegistryStorage { get; init; }
 
     /// <summary>Takes the id of the calling node.</summary>
-    internal Func<string, CancellationToken, Task<Volumes.DepartureResponse>>? CheckDeparture { get; init; }
+    public Func<string, CancellationToken, Task<Volumes.DepartureResponse>>? CheckDeparture { get; init; }
 
     /// <summary>Available on all nodes that run tasks.</summary>
     public INodeWork? Work { get; init; }

@@ -8,7 +8,7 @@ namespace Swarm.Rpc.Membership;
 /// Asks a node what speaks against a recovery by the caller. Callers that were removed or have expired get an answer too.
 /// </summary>
 [MessagePackObject]
-internal sealed record InquiryRequest
+public sealed record InquiryRequest
 {
     /// <summary>Whether a manager looks for its leader. Without one, that takes seconds.</summary>
     [Key(0)]
@@ -16,7 +16,7 @@ internal sealed record InquiryRequest
 }
 
 [MessagePackObject]
-internal sealed record InquiryResponse
+public sealed record InquiryResponse
 {
     /// <inheritdoc cref="Clients.PeerAddressBook.Recoveries"/>
     [Key(0)]
@@ -40,7 +40,7 @@ internal sealed record InquiryResponse
 
 /// <summary>The last entry of a manager's log.</summary>
 [MessagePackObject]
-internal sealed record LogEnd
+public sealed record LogEnd
 {
     /// <summary>The last recovery in the log. Terms and indexes are comparable only within one.</summary>
     [Key(0)]
@@ -53,5 +53,5 @@ internal sealed record LogEnd
     public long Index { get; init; }
 
     /// <summary>The newest of the logs of a majority has every committed entry (Raft, section 5.4.1).</summary>
-    internal int CompareTo(LogEnd other) => (Recoveries, Term, Index).CompareTo((other.Recoveries, other.Term, other.Index));
+    public int CompareTo(LogEnd other) => (Recoveries, Term, Index).CompareTo((other.Recoveries, other.Term, other.Index));
 }

@@ -2,7 +2,7 @@ using Grpc.Core;
 
 namespace Swarm.Rpc.Wire;
 
-internal sealed class RpcMethod<TRequest, TResponse>(
+public sealed class RpcMethod<TRequest, TResponse>(
     MethodType type,
     string service,
     string name,

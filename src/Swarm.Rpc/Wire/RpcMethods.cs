@@ -12,7 +12,7 @@ using Swarm.Rpc.Work;
 namespace Swarm.Rpc.Wire;
 
 /// <summary>All RPC methods between nodes. Their names are part of the wire format and must not change.</summary>
-internal static class RpcMethods
+public static class RpcMethods
 {
     internal static readonly RpcMethod<SessionRequest, SessionMessage> Session = new(
         MethodType.ServerStreaming,
@@ -84,7 +84,7 @@ internal static class RpcMethods
 
     internal static readonly RpcMethod<MeetRequest, MeetResponse> Meet = Unary<MeetRequest, MeetResponse>("swarm.Membership", "Meet");
 
-    internal static readonly RpcMethod<InquiryRequest, InquiryResponse> Inquire = Unary<InquiryRequest, InquiryResponse>(
+    public static readonly RpcMethod<InquiryRequest, InquiryResponse> Inquire = Unary<InquiryRequest, InquiryResponse>(
         "swarm.Membership",
         "Inquire"
     );

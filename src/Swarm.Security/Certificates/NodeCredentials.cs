@@ -106,7 +106,7 @@ public sealed class NodeCredentials
         Replace(key, certificatePem, rootPem, Identity.ClusterId);
 
     /// <summary>Also moves the node to the cluster with this id.</summary>
-    internal void Replace(NodeKey key, string certificatePem, string? rootPem, string clusterId)
+    public void Replace(NodeKey key, string certificatePem, string? rootPem, string clusterId)
     {
         NodeCertificate renewed;
         lock (_replacing)

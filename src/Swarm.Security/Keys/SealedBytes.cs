@@ -8,14 +8,14 @@ namespace Swarm.Security.Keys;
 /// secret and the purpose (HKDF-SHA256), and the purpose is also the associated data, so data encrypted for one purpose
 /// cannot be decrypted for another.
 /// </summary>
-internal static class SealedBytes
+public static class SealedBytes
 {
     private const byte Version = 1;
     private const int NonceSize = 12;
     private const int TagSize = 16;
-    internal const int Overhead = 1 + NonceSize + TagSize;
+    public const int Overhead = 1 + NonceSize + TagSize;
 
-    internal static byte[] Seal(ReadOnlySpan<byte> secret, string purpose, ReadOnlySpan<byte> plain)
+    public static byte[] Seal(ReadOnlySpan<byte> secret, string purpose, ReadOnlySpan<byte> plain)
     {
         var box = new byte[Overhead + plain.Length];
         box[0] = Version;
@@ -33,7 +33,7 @@ internal static class SealedBytes
     }
 
     /// <returns><c>null</c> if the data was modified, or encrypted with another secret or for another purpose.</returns>
-    internal static byte[]? Open(ReadOnlySpan<byte> secret, string purpose, ReadOnlySpan<byte> box)
+    public static byte[]? Open(ReadOnlySpan<byte> secret, string purpose, ReadOnlySpan<byte> box)
     {
         if (box.Length < Overhead || box[0] != Version)
         {

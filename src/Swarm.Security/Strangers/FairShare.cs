@@ -37,7 +37,7 @@ public sealed class FairShare(int maxConnections, long maxBytes)
     private int _isTrimQueued;
 
     /// <summary>Is told of each eviction, and whether the connection had a request. Called on any thread.</summary>
-    internal event Action<bool>? Evicting;
+    public event Action<bool>? Evicting;
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 

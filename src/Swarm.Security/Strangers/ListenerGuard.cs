@@ -76,7 +76,7 @@ public sealed class ListenerGuard(FairShare share, TimeProvider time)
     public void CountConnections(ListenOptions listen) => listen.Use(next => connection => ServeAsync(connection, next));
 
     /// <summary>Counts a connection for its present address, until the place is disposed.</summary>
-    internal FairShare.Place Enter(ConnectionContext connection) =>
+    public FairShare.Place Enter(ConnectionContext connection) =>
         share.Enter(ClientAddress.Key((connection.RemoteEndPoint as IPEndPoint)?.Address), ConnectionBytes, connection.Abort);
 
     private async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)

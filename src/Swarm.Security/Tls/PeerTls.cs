@@ -51,7 +51,7 @@ public static class PeerTls
     public static SslClientAuthenticationOptions Client(NodeCertificate own, TimeProvider time) => Client(own, time, static _ => false);
 
     /// <summary>Returns the client options for calling any manager of this node's cluster that was not removed from it.</summary>
-    internal static SslClientAuthenticationOptions Client(NodeCertificate own, TimeProvider time, Func<string, bool> isRemoved) =>
+    public static SslClientAuthenticationOptions Client(NodeCertificate own, TimeProvider time, Func<string, bool> isRemoved) =>
         Client(own, Accept(own.Trust, time, peer =>
             {
                 if (isRemoved(peer.NodeId))

@@ -75,7 +75,7 @@ public interface IConsensus : IPeerHandler, IAsyncDisposable
     TimeSpan WithElection(TimeSpan near) => near + (ElectionRoundTrips * RoundTrip);
 
     /// <summary>Whether a majority of the members, this node included, is known to have responded in the last seconds.</summary>
-    internal bool HearsMajority { get; }
+    bool HearsMajority { get; }
 
     /// <summary>Maximum entry size in bytes.</summary>
     int MaxEntrySize { get; }

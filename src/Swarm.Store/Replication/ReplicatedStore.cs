@@ -62,9 +62,9 @@ public sealed class ReplicatedStore : IObjectStore, IPeerHandler, IAsyncDisposab
     /// <summary>The consensus. Changes of the membership need the leader.</summary>
     public IConsensus Consensus => _consensus;
 
-    internal StateComparison Comparison { get; }
+    public StateComparison Comparison { get; }
 
-    internal Timekeeper Timekeeper { get; }
+    public Timekeeper Timekeeper { get; }
 
     public string? Fault => _consensus.Fault;
 

@@ -8,7 +8,7 @@ namespace Swarm.Store.Replication;
 /// Compares this replica with the leader's. The leader answers with its index (little-endian 64-bit) and its digest there. It is
 /// seldom behind a follower, so the follower passes that index during the call or soon after, and writes need not pause.
 /// </summary>
-internal sealed class StateComparison(StoreState state, IConsensus consensus, IPeerTransport transport, TimeProvider time)
+public sealed class StateComparison(StoreState state, IConsensus consensus, IPeerTransport transport, TimeProvider time)
 {
     /// <summary>The request, which consists of this byte only. Another way to compute the digest needs another kind.</summary>
     internal const byte Kind = IConsensus.FirstStoreKind + 2;
@@ -21,7 +21,7 @@ internal sealed class StateComparison(StoreState state, IConsensus consensus, IP
     internal byte[] Answer() => AnswerFor(state.Tables.View);
 
     /// <returns><c>null</c> if the replicas could not be compared at the same index.</returns>
-    internal async Task<bool?> IsEqualToAsync(string leader, CancellationToken cancellation)
+    public async Task<bool?> IsEqualToAsync(string leader, CancellationToken cancellation)
     {
         using var timer = new CancellationTokenSource(Timeout, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);

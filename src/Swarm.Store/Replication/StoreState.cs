@@ -7,7 +7,7 @@ namespace Swarm.Store.Replication;
 /// Applies log entries to the tables. Keeps the results of this node's own batches until the batcher takes them.
 /// </summary>
 /// <param name="firstNumber">See <see cref="OwnTransactions"/>.</param>
-internal sealed class StoreState(string nodeId, long firstNumber, TimeProvider time) : IReplicatedState
+public sealed class StoreState(string nodeId, long firstNumber, TimeProvider time) : IReplicatedState
 {
     /// <summary>
     /// Maximum number of results kept. The batcher has one batch in flight; more accumulate only during the replay at

@@ -4,7 +4,7 @@ namespace Swarm.Store.Replication;
 /// Carries the store's time across the pauses between entries. A follower asks the leader, because an entry does not tell how old it is.
 /// The leader writes an entry now and then, for its own next start.
 /// </summary>
-internal sealed class Timekeeper(ReplicatedStore store, TimeProvider time)
+public sealed class Timekeeper(ReplicatedStore store, TimeProvider time)
 {
     /// <summary>When all managers stop, the store's time loses at most this much of the time before.</summary>
     internal static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(10);
@@ -14,7 +14,7 @@ internal sealed class Timekeeper(ReplicatedStore store, TimeProvider time)
 
     private volatile Leadership? _followed;
 
-    internal async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(CancellationToken cancellation)
     {
         while (true)
         {

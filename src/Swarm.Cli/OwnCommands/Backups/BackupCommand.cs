@@ -7,7 +7,7 @@ using Command = System.CommandLine.Command;
 namespace Swarm.Cli.OwnCommands.Backups;
 
 /// <summary>`swarm backup LOCATION`.</summary>
-internal sealed class BackupCommand(CliContext cli)
+public sealed class BackupCommand(CliContext cli)
 {
     private readonly BackupArguments _arguments = new(cli);
     private readonly Option<bool> _list = new("--list") { Description = "List the backups at the location instead" };

@@ -5,7 +5,7 @@ using Command = System.CommandLine.Command;
 namespace Swarm.Cli.OwnCommands.Backups;
 
 /// <summary>`swarm restore LOCATION`.</summary>
-internal sealed class RestoreCommand(CliContext cli)
+public sealed class RestoreCommand(CliContext cli)
 {
     private readonly BackupArguments _arguments = new(cli);
     private readonly Option<bool> _verify = new("--verify") { Description = "Only check that the backup is complete and can be decrypted" };

@@ -8,7 +8,7 @@ using Command = System.CommandLine.Command;
 namespace Swarm.Cli.OwnCommands.Cluster;
 
 /// <summary>`swarm alert`.</summary>
-internal static class AlertCommands
+public static class AlertCommands
 {
     public static Command Build(CliContext cli) =>
         new("alert", "Send the cluster's failures to Slack, Discord, ntfy or Alertmanager")

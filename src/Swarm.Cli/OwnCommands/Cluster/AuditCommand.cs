@@ -7,7 +7,7 @@ using Command = System.CommandLine.Command;
 namespace Swarm.Cli.OwnCommands.Cluster;
 
 /// <summary>`swarm audit`: who changed or read what.</summary>
-internal static class AuditCommand
+public static class AuditCommand
 {
     public static Command Build(CliContext cli)
     {

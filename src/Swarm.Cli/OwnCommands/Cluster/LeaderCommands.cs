@@ -4,7 +4,7 @@ using Command = System.CommandLine.Command;
 namespace Swarm.Cli.OwnCommands.Cluster;
 
 /// <summary>`swarm leader transfer`.</summary>
-internal static class LeaderCommands
+public static class LeaderCommands
 {
     public static Command Build(CliContext cli) => new("leader", "Manage the leader of the managers") { Transfer(cli) };
 

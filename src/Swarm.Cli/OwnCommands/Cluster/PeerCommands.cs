@@ -4,7 +4,7 @@ using Command = System.CommandLine.Command;
 namespace Swarm.Cli.OwnCommands.Cluster;
 
 /// <summary>`swarm peer ...`: manager addresses known to a node.</summary>
-internal static class PeerCommands
+public static class PeerCommands
 {
     public static Command Build(CliContext cli) => new("peer", "Manage the manager addresses known to a node") { Add(cli), List(cli) };
 

@@ -8,7 +8,7 @@ using Command = System.CommandLine.Command;
 namespace Swarm.Cli.OwnCommands.Cluster;
 
 /// <summary>`swarm recover`: asks the other managers, and then does what docker's `swarm init --force-new-cluster` does.</summary>
-internal static class RecoverCommand
+public static class RecoverCommand
 {
     public static Command Build(CliContext cli)
     {

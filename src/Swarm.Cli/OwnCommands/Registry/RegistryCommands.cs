@@ -7,7 +7,7 @@ using Command = System.CommandLine.Command;
 namespace Swarm.Cli.OwnCommands.Registry;
 
 /// <summary>`swarm registry`: the cluster's registry.</summary>
-internal static class RegistryCommands
+public static class RegistryCommands
 {
     public static Command Build(CliContext cli) =>
         new("registry", "Manage the cluster's registry")

@@ -6,7 +6,7 @@ using Command = System.CommandLine.Command;
 namespace Swarm.Cli.OwnCommands.Services;
 
 /// <summary>`swarm autoupdate ls`, `history`, `check` and `token`.</summary>
-internal static class AutoUpdateCommands
+public static class AutoUpdateCommands
 {
     public static Command Build(CliContext cli) =>
         new("autoupdate", "Manage services that follow the tag of their image") { List(cli), History(cli), Check(cli), Token(cli) };

@@ -5,7 +5,7 @@ using Command = System.CommandLine.Command;
 namespace Swarm.Cli.OwnCommands.Services;
 
 /// <summary>`swarm cron ls`, `history` and `run`.</summary>
-internal static class CronCommands
+public static class CronCommands
 {
     public static Command Build(CliContext cli) =>
         new("cron", "Manage services with the label swarm.cron") { List(cli), History(cli), Run(cli) };

@@ -5,7 +5,7 @@ using Command = System.CommandLine.Command;
 namespace Swarm.Cli.OwnCommands.Services;
 
 /// <summary>`swarm rebalance SERVICE`.</summary>
-internal static class RebalanceCommand
+public static class RebalanceCommand
 {
     public static Command Build(CliContext cli)
     {

@@ -7,7 +7,7 @@ using Command = System.CommandLine.Command;
 namespace Swarm.Cli.OwnCommands.Sites;
 
 /// <summary>`swarm proxy`: the HTTP proxy and its certificates.</summary>
-internal static class ProxyCommands
+public static class ProxyCommands
 {
     private const string Off = "off";
 

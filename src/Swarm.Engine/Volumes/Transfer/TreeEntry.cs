@@ -49,10 +49,10 @@ internal enum EntryChange : byte
 
 /// <summary>A range of a regular file that is no hole.</summary>
 /// <param name="Hash">The first half of its SHA-256.</param>
-internal readonly record struct TreeBlock(long Offset, int Length, Guid Hash)
+public readonly record struct TreeBlock(long Offset, int Length, Guid Hash)
 {
     /// <summary>No block crosses a multiple of this size.</summary>
-    internal const int MaxLength = 256 << 10;
+    public const int MaxLength = 256 << 10;
 
     internal static TreeBlock Of(long offset, ReadOnlySpan<byte> content)
     {

@@ -7,7 +7,7 @@ using static Swarm.Images.Archives.DirectoryCalls;
 namespace Swarm.Engine.Volumes.Transfer;
 
 /// <summary>Sends a directory or a file of a client to an empty volume, as a move sends a volume. Blocking.</summary>
-internal sealed class TreeUpload
+public sealed class TreeUpload
 {
     private const int SectorSize = 512;
 
@@ -22,7 +22,7 @@ internal sealed class TreeUpload
     /// <param name="name">The name that a single file gets.</param>
     /// <param name="omitted">The relative paths that are left out of a directory.</param>
     /// <exception cref="IOException">A directory cannot be read.</exception>
-    internal TreeUpload(string path, string name, IEnumerable<string> omitted, CancellationToken cancellation)
+    public TreeUpload(string path, string name, IEnumerable<string> omitted, CancellationToken cancellation)
     {
         if (Directory.Exists(path))
         {
@@ -41,11 +41,11 @@ internal sealed class TreeUpload
     }
 
     /// <summary>The bytes of content, without holes.</summary>
-    internal long Size { get; }
+    public long Size { get; }
 
     /// <summary>A receiver keeps nothing of a tree that lacks its end, which is written only if no file has changed meanwhile.</summary>
     /// <exception cref="IOException">A file cannot be read, or has changed.</exception>
-    internal void WriteTo(Stream output, CancellationToken cancellation)
+    public void WriteTo(Stream output, CancellationToken cancellation)
     {
         using var root = OpenRoot(_folder);
         var writer = new TreeWriter(output);

@@ -5,7 +5,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Allocation.Networks;
 
 /// <summary>Whether the traffic between the nodes must be encrypted, and why.</summary>
-internal sealed record Encryption(bool IsWanted, string Reason)
+public sealed record Encryption(bool IsWanted, string Reason)
 {
     /// <summary>The internet does not route these: RFC 1918, 6598, 3927 and 4193, and the links' and the machine's own.</summary>
     private static readonly IPNetwork[] Private = Array.ConvertAll(
@@ -42,7 +42,7 @@ internal sealed record Encryption(bool IsWanted, string Reason)
     }
 
     /// <summary>Returns the sentence that the command and the doctor show.</summary>
-    internal static string Describe(Cluster cluster, StoreView view)
+    public static string Describe(Cluster cluster, StoreView view)
     {
         var wish = Of(cluster, view);
         return (wish.IsWanted, cluster.EncryptsAll) switch

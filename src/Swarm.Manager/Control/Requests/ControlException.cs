@@ -12,9 +12,9 @@ public sealed class ControlException(int status, string message, Exception? inne
     public int Status { get; } = status;
 
     /// <summary>The message without its gRPC code.</summary>
-    internal string Reason => Message.Split(" desc = ", 2)[^1];
+    public string Reason => Message.Split(" desc = ", 2)[^1];
 
-    internal static ControlException Invalid(string text) => new(400, $"rpc error: code = InvalidArgument desc = {text}");
+    public static ControlException Invalid(string text) => new(400, $"rpc error: code = InvalidArgument desc = {text}");
 
     internal static ControlException FailedPrecondition(string text) => new(400, $"rpc error: code = FailedPrecondition desc = {text}");
 

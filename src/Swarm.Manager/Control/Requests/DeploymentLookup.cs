@@ -4,7 +4,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Control.Requests;
 
 /// <summary>Finds the deployments of stacks.</summary>
-internal static class DeploymentLookup
+public static class DeploymentLookup
 {
     private static readonly TableIndex<Deployment> ByStack = new(deployment => [deployment.Stack]);
 
@@ -13,7 +13,7 @@ internal static class DeploymentLookup
     );
 
     /// <summary>Returns the history of a stack, oldest first.</summary>
-    internal static List<Deployment> DeploymentsOf(this StoreView view, string stack) =>
+    public static List<Deployment> DeploymentsOf(this StoreView view, string stack) =>
         [.. view.Deployments.In(ByStack)[stack].OrderBy(deployment => deployment.Number)];
 
     internal static IEnumerable<Deployment> RunningDeployments(this StoreView view) => view.Deployments.In(Running);
@@ -27,7 +27,7 @@ internal static class DeploymentLookup
     internal static string Stack(this Service service) => service.Spec.Annotations.Labels.GetValueOrDefault(StackName.Label, "");
 
     /// <summary>Returns whether a stack has any service that was not removed.</summary>
-    internal static bool HasStack(this StoreView view, string stack) => view.ServicesOfStack(stack).Any(service => !service.PendingDelete);
+    public static bool HasStack(this StoreView view, string stack) => view.ServicesOfStack(stack).Any(service => !service.PendingDelete);
 
     /// <summary>Returns whether all services were removed that a deployment was to keep, as by `stack rm`.</summary>
     internal static bool HasLostItsStack(this StoreView view, Deployment deployment) =>

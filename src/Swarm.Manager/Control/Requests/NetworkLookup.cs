@@ -4,7 +4,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Control.Requests;
 
 /// <summary>Finds the cluster network that a user refers to by id, by name or by a unique prefix of the id.</summary>
-public static class NetworkLookup
+internal static class NetworkLookup
 {
     /// <exception cref="ControlException">400: several ids have this prefix.</exception>
     public static Network? TryFind(StoreView view, string input)

@@ -11,7 +11,7 @@ namespace Swarm.Manager.Features.Scaling;
 /// Changes the replicas of services that have a <see cref="ScaleRule"/>. It runs on every manager and acts on the leader. Its
 /// measurements are not stored: a new leader starts the waiting times again, which can only delay a change.
 /// </summary>
-public sealed class Autoscaler(IObjectStore store, INodeWorkClient nodes, TimeProvider time)
+internal sealed class Autoscaler(IObjectStore store, INodeWorkClient nodes, TimeProvider time)
 {
     private static readonly TableIndex<Service> WithRules = TableIndex<Service>.Where(service => RuleOf(service) is not null);
 

@@ -5,7 +5,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Features.Sites;
 
 /// <summary>Refuses <see cref="AccessLabels"/> that would not be enforced, and applies <see cref="Protection"/> to the store.</summary>
-internal static class AccessRules
+public static class AccessRules
 {
     /// <param name="current">The spec that is updated, or <c>null</c>.</param>
     /// <exception cref="ControlException">400: the labels do not fit, the users cannot be read, or a manager is too old.</exception>
@@ -56,7 +56,7 @@ internal static class AccessRules
     /// <summary>A deployment asks when it has rehearsed all its changes, because it may give the neighbours their labels too.</summary>
     /// <param name="pruned">The ids of services that are about to be removed.</param>
     /// <exception cref="ControlException">400: another service would stay open on a host that the spec begins to guard.</exception>
-    internal static void EnsureNoOpenNeighbour(StoreView view, ServiceSpec spec, ServiceSpec? current, params IEnumerable<string> pruned)
+    public static void EnsureNoOpenNeighbour(StoreView view, ServiceSpec spec, ServiceSpec? current, params IEnumerable<string> pruned)
     {
         var others = SiteCatalog.ServicesOf(view).Where(other => other.UniqueName != spec.Annotations.Name && !pruned.Contains(other.Id));
         Refuse(Protection.RefusalOfNeighbours(spec, current ?? new(), others.Select(other => other.Spec)));
@@ -67,7 +67,7 @@ internal static class AccessRules
         view.Secrets.FindByName(AccessLabels.SecretOf(spec) ?? "") is { } secret ? UsersFile.DoubtOf(secret) : null;
 
     /// <summary>Returns why a site that asks for passwords is closed, or <c>null</c>.</summary>
-    internal static string? ProblemOfUsers(StoreView view, ServiceSpec spec) =>
+    public static string? ProblemOfUsers(StoreView view, ServiceSpec spec) =>
         SiteLabels.Find(spec)?.Guard?.UsersSecret is [_, ..] name ? UsersFile.ProblemOf(view.Secrets.FindByName(name), name) : null;
 
     private static void Refuse(string? reason)

@@ -11,7 +11,7 @@ namespace Swarm.Manager.Features.Sites;
 /// Requests and renews the certificates of sites by ACME, one at a time, on the leader. Challenges and certificates reach the nodes
 /// through the store.
 /// </summary>
-public sealed partial class CertificateLoop(IObjectStore store, TimeProvider time, Random random, ILogger logger)
+internal sealed partial class CertificateLoop(IObjectStore store, TimeProvider time, Random random, ILogger logger)
 {
     private static readonly TimeSpan StoreRetryDelay = TimeSpan.FromSeconds(1);
 

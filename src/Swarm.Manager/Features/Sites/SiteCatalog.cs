@@ -7,7 +7,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Features.Sites;
 
 /// <summary>Reads the sites of the HTTP proxy from the store.</summary>
-internal static class SiteCatalog
+public static class SiteCatalog
 {
     private static readonly TableIndex<Service> Sites = TableIndex<Service>.Where(IsSite);
 
@@ -42,7 +42,7 @@ internal static class SiteCatalog
     }
 
     /// <summary>Returns whether visitors enter the cluster through its nodes' proxies or floating addresses.</summary>
-    internal static bool HasFront(StoreView view) => !SettingsOf(view).FloatingAddresses.IsEmpty || SitesOf(view).Any();
+    public static bool HasFront(StoreView view) => !SettingsOf(view).FloatingAddresses.IsEmpty || SitesOf(view).Any();
 
     /// <summary>Returns the host names that need a certificate.</summary>
     internal static IEnumerable<string> SecureHostsOf(StoreView view) =>

@@ -9,7 +9,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Features.Updates;
 
 /// <summary>Makes a deployment of the automatic update of a service that waits for jobs, so that they run first.</summary>
-internal static class AutomaticDeployment
+public static class AutomaticDeployment
 {
     /// <summary>Returns <c>null</c> if the update needs no deployment.</summary>
     internal static Deployment? Of(StoreView view, Service service, FoundTag found)
@@ -63,7 +63,7 @@ internal static class AutomaticDeployment
     }
 
     /// <summary>Returns the automatic updates of a service, including those that have not got past their jobs.</summary>
-    internal static IEnumerable<ImageUpdate> HistoryOf(StoreView view, Service service)
+    public static IEnumerable<ImageUpdate> HistoryOf(StoreView view, Service service)
     {
         var notBegun =
             from deployment in view.DeploymentsOf(service.Stack())

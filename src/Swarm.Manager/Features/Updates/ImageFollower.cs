@@ -120,7 +120,7 @@ public sealed class ImageFollower(IObjectStore store, ClusterImages images, IOut
     }
 
     /// <inheritdoc cref="TagLookup.AskRegistryAsync"/>
-    internal Task<string> AskRegistryAsync(string image, string auth, CancellationToken cancellation) =>
+    public Task<string> AskRegistryAsync(string image, string auth, CancellationToken cancellation) =>
         _lookup.AskRegistryAsync(UpdateSettings.TagOf(image), auth, cancellation);
 
     /// <summary>Returns <c>null</c> if the service has no such labels, or invalid ones.</summary>

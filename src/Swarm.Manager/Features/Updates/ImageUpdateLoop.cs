@@ -12,7 +12,12 @@ namespace Swarm.Manager.Features.Updates;
 /// Checks tags and renews credentials when they are due. Runs on the leader. It is no control loop, because it waits for
 /// registries. Without a service that asks for it, it only skips over commits.
 /// </summary>
-public sealed partial class ImageUpdateLoop(IObjectStore store, ImageFollower follower, TimeProvider time, ILogger<ImageUpdateLoop> logger)
+internal sealed partial class ImageUpdateLoop(
+    IObjectStore store,
+    ImageFollower follower,
+    TimeProvider time,
+    ILogger<ImageUpdateLoop> logger
+)
 {
     private static readonly TableIndex<Service> Followers = TableIndex<Service>.Where(IsRelevant);
 

@@ -30,7 +30,7 @@ public enum TagOutcome
 public sealed record TagCheck(TagOutcome Outcome, string Image, string Reason = "");
 
 /// <summary>Decides what the image of a tag means for a service.</summary>
-internal static class UpdateRules
+public static class UpdateRules
 {
     /// <param name="isForced">Ignores the window, and that the image was rolled back.</param>
     internal static TagCheck Judge(Service service, UpdateSettings settings, string image, DateTimeOffset now, bool isForced = false)
@@ -94,7 +94,7 @@ internal static class UpdateRules
                     : service.PreviousSpec,
         };
 
-    internal static ServiceSpec WithCredentials(ServiceSpec spec, string auth) =>
+    public static ServiceSpec WithCredentials(ServiceSpec spec, string auth) =>
         spec with
         {
             Task = spec.Task with { Container = spec.Task.Container with { RegistryAuth = auth } },

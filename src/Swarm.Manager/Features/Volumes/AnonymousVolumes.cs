@@ -5,10 +5,10 @@ using Swarm.Model.Templates;
 namespace Swarm.Manager.Features.Volumes;
 
 /// <summary>An anonymous volume of a service, and the node on which it was seen.</summary>
-internal sealed record AnonymousVolume(string Name, string NodeId, AnonymousMount Mount);
+public sealed record AnonymousVolume(string Name, string NodeId, AnonymousMount Mount);
 
 /// <summary>Finds the anonymous volumes of a service. If it is scaled up, only one slot keeps them.</summary>
-internal static partial class AnonymousVolumes
+public static partial class AnonymousVolumes
 {
     /// <summary>A worker chooses the number and the names of the volumes that it reports.</summary>
     private const int MaxPerTask = 64;
@@ -34,7 +34,7 @@ internal static partial class AnonymousVolumes
     }
 
     /// <summary>Returns them whether the service keeps them or not. For each target, a task that holds its slot knows best.</summary>
-    internal static List<AnonymousVolume> Of(VolumeMap map, Service service)
+    public static List<AnonymousVolume> Of(VolumeMap map, Service service)
     {
         var recorded = Recorded(map, service).ToList();
         var tasks = (

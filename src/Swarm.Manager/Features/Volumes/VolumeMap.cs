@@ -6,7 +6,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Features.Volumes;
 
 /// <summary>Relates the tasks of one view to the records of their volumes.</summary>
-internal sealed class VolumeMap(StoreView view)
+public sealed class VolumeMap(StoreView view)
 {
     /// <summary>The tasks with named volumes that are not meant to stop.</summary>
     internal static readonly TableIndex<SwarmTask> Mounters = TableIndex<SwarmTask>.Where(task =>
@@ -65,7 +65,7 @@ internal sealed class VolumeMap(StoreView view)
         };
 
     /// <summary>Returns whether the task runs, or is meant to.</summary>
-    internal static bool IsActive(SwarmTask task) => task.DesiredState <= TaskState.Running && !task.Status.State.IsTerminal();
+    public static bool IsActive(SwarmTask task) => task.DesiredState <= TaskState.Running && !task.Status.State.IsTerminal();
 
     /// <summary>Returns whether a commit changes a volume, or a service that is recorded as the user of one.</summary>
     internal static bool IsAffectedBy(StoreCommit commit) =>
@@ -90,7 +90,7 @@ internal sealed class VolumeMap(StoreView view)
             .Volumes.In(ByKeeper)[service.Id]
             .Where(volume => !VolumeLabel.IsDisposable(service.Spec.Annotations.Labels, new Mount { Target = volume.Anonymous!.Target }));
 
-    internal IEnumerable<ServiceVolume> Named(string name) => View.Volumes.In(ByName)[name];
+    public IEnumerable<ServiceVolume> Named(string name) => View.Volumes.In(ByName)[name];
 
     internal IEnumerable<ServiceVolume> UsedBy(Service service) => View.Volumes.In(ByUser)[service.Spec.Annotations.Name];
 
@@ -99,7 +99,7 @@ internal sealed class VolumeMap(StoreView view)
         Named(name).FirstOrDefault(volume => volume.Users.Any(user => user.ServiceName == task.ServiceName));
 
     /// <summary>Returns the located volumes that bind a task to their node.</summary>
-    internal IReadOnlyList<ServiceVolume> Of(SwarmTask task)
+    public IReadOnlyList<ServiceVolume> Of(SwarmTask task)
     {
         if (!MayClaim(task))
         {
@@ -186,7 +186,7 @@ internal sealed class VolumeMap(StoreView view)
                 && (other.NodeId == nodeId || other.Move?.TargetNodeId == nodeId || other.OutdatedNodeIds.Contains(nodeId))
             );
 
-    internal string NameOfNode(string id) => View.Nodes.Find(id)?.Description.Hostname is { Length: > 0 } name ? name : id;
+    public string NameOfNode(string id) => View.Nodes.Find(id)?.Description.Hostname is { Length: > 0 } name ? name : id;
 
     private bool MayClaim(SwarmTask task) =>
         NamedVolume.MayBeIn(task.Spec)

@@ -34,24 +34,24 @@ public sealed record VolumeStatus(
     /// <summary>The labels, if the node was asked.</summary>
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 
-    internal string CopyId { get; init; } = "";
+    public string CopyId { get; init; } = "";
 
-    internal string DataId { get; init; } = "";
+    public string DataId { get; init; } = "";
 
-    internal long Generation { get; init; }
+    public long Generation { get; init; }
 
     /// <inheritdoc cref="ServiceVolume.ArrivalNodeId"/>
-    internal string ArrivalNodeId { get; init; } = "";
+    public string ArrivalNodeId { get; init; } = "";
 
-    internal DateTimeOffset? ModifiedAt { get; init; }
+    public DateTimeOffset? ModifiedAt { get; init; }
 
-    internal bool HasDriverOptions { get; init; }
+    public bool HasDriverOptions { get; init; }
 
     /// <summary>Set for a standby, and for the current copy of its volume.</summary>
-    internal VolumeStandby? Standby { get; init; }
+    public VolumeStandby? Standby { get; init; }
 
     /// <summary>Returns the note, which for a standby begins with its age.</summary>
-    internal string NoteAt(DateTimeOffset now)
+    public string NoteAt(DateTimeOffset now)
     {
         if (Standby is null || Id.Length > 0)
         {

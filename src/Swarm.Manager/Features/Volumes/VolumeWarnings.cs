@@ -4,7 +4,7 @@ using Swarm.Model.Templates;
 namespace Swarm.Manager.Features.Volumes;
 
 /// <summary>Tells the author of a spec where its volumes do not behave as it may suggest.</summary>
-public static class VolumeWarnings
+internal static class VolumeWarnings
 {
     /// <param name="before">The spec that is being replaced, if any.</param>
     public static string? Of(ServiceSpec spec, ServiceSpec? before)

@@ -172,4 +172,4 @@ public sealed class CfsslClient(Func<NodeCertificate> own, TimeProvider time)
 }
 
 /// <summary>An external CA did not sign a request.</summary>
-public sealed class ExternalCaException(string message) : Exception(message);
+internal sealed class ExternalCaException(string message) : Exception(message);

@@ -21,7 +21,7 @@ public sealed record FoundingOptions(
 )
 {
     /// <summary>A checked root with its key. Without one, the cluster creates its own.</summary>
-    internal ProvidedRoot Root { get; init; } = ProvidedRoot.None;
+    public ProvidedRoot Root { get; init; } = ProvidedRoot.None;
 }
 
 /// <summary>

@@ -10,7 +10,7 @@ namespace Swarm.Manager.Membership.Certificates;
 /// Completes a root CA rotation once every node has a certificate issued by the new root. Runs on the leader. All its
 /// state is in the store, so a new leader continues where the last one stopped.
 /// </summary>
-public sealed class RootRotationLoop(IObjectStore store, TimeProvider time, ILogger<RootRotationLoop> log)
+internal sealed class RootRotationLoop(IObjectStore store, TimeProvider time, ILogger<RootRotationLoop> log)
 {
     /// <summary>Delay before a failed commit is retried.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);

@@ -63,7 +63,7 @@ public sealed class RootRotationPolicy(CfsslClient? external, TimeProvider time)
 
     /// <summary>Makes the checks that need no cluster.</summary>
     /// <inheritdoc cref="DecideAsync" path="/exception"/>
-    internal void Check(ClusterSpec spec, ProvidedRoot provided)
+    public void Check(ClusterSpec spec, ProvidedRoot provided)
     {
         EnsureReadable(spec);
         if (provided != ProvidedRoot.None)

@@ -5,16 +5,16 @@ using Swarm.Store;
 namespace Swarm.Manager.Operations.Alerts;
 
 /// <summary>Serves the commands of `swarm alert`. No error repeats an invalid argument, because that may be a misplaced URL.</summary>
-internal sealed class AlertControl(IObjectStore store, TimeProvider time)
+public sealed class AlertControl(IObjectStore store, TimeProvider time)
 {
     private const int MaxReceivers = 16,
         MaxName = 64,
         MaxUrl = 2048;
     private static readonly TimeSpan MaxDuration = TimeSpan.FromDays(366);
 
-    internal static string NameOf(ReceiverKind kind) => kind.ToString().ToLowerInvariant();
+    public static string NameOf(ReceiverKind kind) => kind.ToString().ToLowerInvariant();
 
-    internal Task AddAsync(string name, string kind, string url, CancellationToken cancellation)
+    public Task AddAsync(string name, string kind, string url, CancellationToken cancellation)
     {
         var receiver = new AlertReceiver
         {
@@ -60,7 +60,7 @@ internal sealed class AlertControl(IObjectStore store, TimeProvider time)
         );
     }
 
-    internal Task RemoveAsync(string name, CancellationToken cancellation) =>
+    public Task RemoveAsync(string name, CancellationToken cancellation) =>
         CommitAsync(
             view =>
             {
@@ -71,7 +71,7 @@ internal sealed class AlertControl(IObjectStore store, TimeProvider time)
             cancellation
         );
 
-    internal async Task TestAsync(string name, AlertSender sender, CancellationToken cancellation)
+    public async Task TestAsync(string name, AlertSender sender, CancellationToken cancellation)
     {
         var view = await store.ReadAsync(cancellation);
         if (await sender.SendAsync(AlertMessage.Test(Find(view, name), view.Cluster!.Id, time.GetUtcNow()), cancellation) is { } refusal)
@@ -80,7 +80,7 @@ internal sealed class AlertControl(IObjectStore store, TimeProvider time)
         }
     }
 
-    internal Task MuteAsync(TimeSpan duration, CancellationToken cancellation) =>
+    public Task MuteAsync(TimeSpan duration, CancellationToken cancellation) =>
         CommitAsync(
             view =>
             {
@@ -95,7 +95,7 @@ internal sealed class AlertControl(IObjectStore store, TimeProvider time)
             cancellation
         );
 
-    internal Task LimitBackupAgeAsync(TimeSpan age, CancellationToken cancellation) =>
+    public Task LimitBackupAgeAsync(TimeSpan age, CancellationToken cancellation) =>
         CommitAsync(view => new StoreTransaction().Update(view.Cluster! with { MaxBackupAge = Checked(age) }), cancellation);
 
     private static AlertReceiver Find(StoreView view, string name) =>

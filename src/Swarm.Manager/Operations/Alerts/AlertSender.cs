@@ -14,11 +14,11 @@ internal sealed record Refusal(string Reason, TimeSpan RetryAfter = default)
 }
 
 /// <summary>Makes one request to a receiver.</summary>
-internal sealed class AlertSender(Func<HttpMessageHandler> newHandler, TimeProvider time)
+public sealed class AlertSender(Func<HttpMessageHandler> newHandler, TimeProvider time)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    internal static AlertSender Through(IWebProxy? proxy, TimeProvider time) =>
+    public static AlertSender Through(IWebProxy? proxy, TimeProvider time) =>
         new(() => OutgoingHttp.NewHandler(proxy, followsRedirects: false), time);
 
     /// <summary>Returns <c>null</c> if the receiver has accepted the message.</summary>

@@ -9,9 +9,9 @@ using Swarm.Store;
 namespace Swarm.Manager.Operations.Alerts;
 
 /// <summary>Finds the nodes that are down, and the conditions that are failures.</summary>
-internal static class ClusterFailures
+public static class ClusterFailures
 {
-    internal const string NodeTopic = "node",
+    public const string NodeTopic = "node",
         ReceiverTopic = "receiver";
 
     /// <summary>A new leader has found the cluster's conditions again after this time.</summary>

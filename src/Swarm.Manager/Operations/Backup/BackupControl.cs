@@ -66,12 +66,7 @@ public sealed class BackupControl(IObjectStore store)
         RestoreAsync(bytes, dryRun, withContent: false, cancellation);
 
     /// <param name="withContent">Whether the client also restores the images and the sent files.</param>
-    internal async Task<RestoreReport> RestoreAsync(
-        ReadOnlyMemory<byte> bytes,
-        bool dryRun,
-        bool withContent,
-        CancellationToken cancellation
-    )
+    public async Task<RestoreReport> RestoreAsync(ReadOnlyMemory<byte> bytes, bool dryRun, bool withContent, CancellationToken cancellation)
     {
         var backup = Decode(bytes);
         if (!withContent)

@@ -8,10 +8,10 @@ namespace Swarm.Manager.Operations.Backup;
 /// <summary>
 /// Turns the state of a removed node into another cluster, which shares no nodes, CA or floating addresses with the original.
 /// </summary>
-internal static class ClusterSeparation
+public static class ClusterSeparation
 {
     /// <param name="survivor">The node's identity in the new cluster.</param>
-    internal static StoreTransaction Transaction(StoreView view, NodeIdentity survivor, RootCertificate root)
+    public static StoreTransaction Transaction(StoreView view, NodeIdentity survivor, RootCertificate root)
     {
         var original = ClusterRecovery.ClusterOf(view);
         var separate = original with

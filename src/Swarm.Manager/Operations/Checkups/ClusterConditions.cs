@@ -10,7 +10,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Operations.Checkups;
 
 /// <summary>Finds the problems of the cluster as a whole in the store. The leader reports them as its own conditions.</summary>
-public sealed class ClusterConditions(IObjectStore store, ConditionBoard conditions, TimeProvider time)
+internal sealed class ClusterConditions(IObjectStore store, ConditionBoard conditions, TimeProvider time)
 {
     private const int CrowdedPercent = 90;
 

@@ -6,7 +6,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Operations.Checkups;
 
 /// <summary>Reports floating addresses that do not work, or would not survive the loss of a node. Runs on the leader.</summary>
-public sealed class FloatingConditions(IObjectStore store, FloatingControl control, ConditionBoard conditions, TimeProvider time)
+internal sealed class FloatingConditions(IObjectStore store, FloatingControl control, ConditionBoard conditions, TimeProvider time)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(3);
 

@@ -7,7 +7,7 @@ using Swarm.Store;
 namespace Swarm.Manager.Operations.Checkups;
 
 /// <summary>Explains why a service lacks tasks, for `doctor` and `service ls`.</summary>
-internal static class ServiceTrouble
+public static class ServiceTrouble
 {
     internal const string Topic = "service";
 
@@ -47,7 +47,7 @@ internal static class ServiceTrouble
         return cause with { Text = $"service {name} runs {running} of {slots.Count} tasks: {cause.Text}" };
     }
 
-    internal static string? TextOf(StoreView view, Service service, DateTimeOffset now) => Of(view, service, now)?.Text;
+    public static string? TextOf(StoreView view, Service service, DateTimeOffset now) => Of(view, service, now)?.Text;
 
     private static Finding? OfJob(StoreView view, Service service, DateTimeOffset now)
     {

@@ -7,13 +7,13 @@ using Swarm.Store;
 namespace Swarm.Manager.Operations.Exec;
 
 /// <summary>Relays the files of `cp` between a client and the container of a task on any node.</summary>
-internal sealed class TaskArchives(IObjectStore store, INodeWorkClient client)
+public sealed class TaskArchives(IObjectStore store, INodeWorkClient client)
 {
     private const int ChunkSize = 64 * 1024;
 
     /// <param name="describe">Receives the path's description as JSON, before any of the archive is written.</param>
     /// <param name="download">Receives the archive. Without it, the path is only described.</param>
-    internal Task ReadAsync(string task, string path, Action<byte[]> describe, Stream? download, CancellationToken cancellation)
+    public Task ReadAsync(string task, string path, Action<byte[]> describe, Stream? download, CancellationToken cancellation)
     {
         var action = download is null ? ArchiveAction.Stat : ArchiveAction.Read;
         return CopyAsync(
@@ -29,7 +29,7 @@ internal sealed class TaskArchives(IObjectStore store, INodeWorkClient client)
         );
     }
 
-    internal Task WriteAsync(string task, string path, Stream upload, bool keepsKinds, bool asUser, CancellationToken cancellation)
+    public Task WriteAsync(string task, string path, Stream upload, bool keepsKinds, bool asUser, CancellationToken cancellation)
     {
         var request = new ArchiveRequest
         {

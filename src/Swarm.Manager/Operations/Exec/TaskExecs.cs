@@ -67,7 +67,7 @@ public sealed class TaskExecs(IObjectStore store, INodeWorkClient client)
 
     /// <summary>Returns the running tasks that a target names, with those on lost nodes last.</summary>
     /// <exception cref="ControlException">There is none.</exception>
-    internal static List<SwarmTask> Running(StoreView view, string target)
+    public static List<SwarmTask> Running(StoreView view, string target)
     {
         var tasks = Candidates(view, target);
 

@@ -9,9 +9,9 @@ using Swarm.Store;
 namespace Swarm.Manager.Operations.Images;
 
 /// <summary>Asks the nodes which sources of mounts they have.</summary>
-internal sealed class ClusterPaths(IObjectStore store, INodeWorkClient client)
+public sealed class ClusterPaths(IObjectStore store, INodeWorkClient client)
 {
-    internal Task<Answer[]> AskAsync(
+    public Task<Answer[]> AskAsync(
         string[] paths,
         string[] volumes,
         IEnumerable<(string Source, byte[]? Names)> contents,
@@ -29,7 +29,7 @@ internal sealed class ClusterPaths(IObjectStore store, INodeWorkClient client)
 
     /// <summary>Refuses a rollback whose files cannot return. Its tasks would be rejected for the same reason.</summary>
     /// <exception cref="ControlException">Tasks have written to another version of the files.</exception>
-    internal async Task CheckRollbackAsync(Service service, ServiceSpec target, CancellationToken cancellation)
+    public async Task CheckRollbackAsync(Service service, ServiceSpec target, CancellationToken cancellation)
     {
         var (map, task) = (new VolumeMap(store.View), VolumeMap.Prototype(service, 1));
         foreach (var mount in target.Task.Container.Mounts.Where(mount => mount.VolumeLabels.ContainsKey(ProjectLabels.Path)))
@@ -58,7 +58,7 @@ internal sealed class ClusterPaths(IObjectStore store, INodeWorkClient client)
     }
 
     /// <summary>Returns whether a node has files there, or <c>null</c> if it does not respond.</summary>
-    internal async Task<bool?> HasAsync(Node node, AwaitedData data, CancellationToken cancellation)
+    public async Task<bool?> HasAsync(Node node, AwaitedData data, CancellationToken cancellation)
     {
         MountSourcesRequest request = data.IsPath ? new() { Paths = [data.Name], NeedsFiles = true } : new() { Volumes = [data.Name] };
         return !(await AskAsync(node, request, cancellation))?.WithData.IsEmpty;
@@ -90,14 +90,7 @@ internal sealed class ClusterPaths(IObjectStore store, INodeWorkClient client)
     }
 
     /// <inheritdoc cref="MountSources"/>
-    internal sealed record Answer(
-        string Node,
-        bool HasAnswered,
-        string[] Existing,
-        string[] WithData,
-        string[] OfDocker,
-        Content[] Contents
-    )
+    public sealed record Answer(string Node, bool HasAnswered, string[] Existing, string[] WithData, string[] OfDocker, Content[] Contents)
     {
         internal static Answer Of(Node node, MountSources? response)
         {
@@ -115,5 +108,5 @@ internal sealed class ClusterPaths(IObjectStore store, INodeWorkClient client)
     }
 
     /// <inheritdoc cref="SourceContent"/>
-    internal sealed record Content(string Source, bool IsWritten, bool IsEmpty, string Version, string? Mark, string? Extra);
+    public sealed record Content(string Source, bool IsWritten, bool IsEmpty, string Version, string? Mark, string? Extra);
 }

@@ -6,10 +6,10 @@ using Swarm.Store;
 namespace Swarm.Manager.Operations.Load;
 
 /// <summary>Tells users how much of a node is reserved, as the scheduler counts it.</summary>
-internal static class NodeReservations
+public static class NodeReservations
 {
     /// <summary>Reads all tasks of the node.</summary>
-    internal static (long NanoCpus, long MemoryBytes) Of(StoreView view, Node node)
+    public static (long NanoCpus, long MemoryBytes) Of(StoreView view, Node node)
     {
         var info = NodeInfo.Of(view, node);
 

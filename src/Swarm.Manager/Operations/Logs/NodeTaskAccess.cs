@@ -25,16 +25,16 @@ public sealed class NodeTaskAccess(
 
     public VolumeControl Volumes => new(store, VolumeDialer, time);
 
-    internal Registry.ContentHandover? Handover { get; init; }
+    public Registry.ContentHandover? Handover { get; init; }
 
     /// <summary>Lets the managers store an image that one of them has built or loaded. Returns a warning if that fails.</summary>
-    internal Func<string, CancellationToken, Task<string?>>? KeepImage { get; init; }
+    public Func<string, CancellationToken, Task<string?>>? KeepImage { get; init; }
 
     public TaskLogs Logs => new(store, client, time);
 
     public TaskExecs Execs => new(store, client);
 
-    internal TaskArchives Archives => new(store, client);
+    public TaskArchives Archives => new(store, client);
 
     public Checkups.ClusterCheckup Checkup => new(store, client, time);
 
@@ -46,7 +46,7 @@ public sealed class NodeTaskAccess(
 
     public ClusterPrune Prune => new(store, client);
 
-    internal ClusterPaths Paths => new(store, client);
+    public ClusterPaths Paths => new(store, client);
 
     public ClusterImages Images => new(store, client, time, ownImage);
 

@@ -4,7 +4,7 @@ using Swarm.Model;
 namespace Swarm.Manager.Operations.Runs;
 
 /// <summary>What `service run` changes in the container of a service. An empty value keeps the service's.</summary>
-internal sealed record RunCommand
+public sealed record RunCommand
 {
     public RunImage? Image { get; init; }
     public ImmutableArray<string> Entrypoint { get; init; } = [];
@@ -20,7 +20,7 @@ internal sealed record RunCommand
 /// <summary>An image in place of the service's, with all that belongs to an image.</summary>
 /// <param name="Platforms">Is empty if they are unknown.</param>
 /// <param name="Warning">Why the name has no digest, or its credentials are missing.</param>
-internal sealed record RunImage(string Name, ImmutableArray<Platform> Platforms, string RegistryAuth, string? Warning = null)
+public sealed record RunImage(string Name, ImmutableArray<Platform> Platforms, string RegistryAuth, string? Warning = null)
 {
     internal TaskSpec ApplyTo(TaskSpec spec) =>
         spec with

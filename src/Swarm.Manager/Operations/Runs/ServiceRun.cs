@@ -11,15 +11,15 @@ namespace Swarm.Manager.Operations.Runs;
 /// Leads one command of `service run` through its life, on the manager that serves its client. The node creates the container, the
 /// client attaches, and only then the task may start, so that no output is lost.
 /// </summary>
-internal sealed class ServiceRun(IObjectStore store, TaskExecs execs, SwarmTask created)
+public sealed class ServiceRun(IObjectStore store, TaskExecs execs, SwarmTask created)
 {
     /// <summary>The exit status for a command that the cluster could not run to its end, as with `docker run`.</summary>
-    internal const int Failure = 125;
+    public const int Failure = 125;
 
     private const int NoProgram = 127;
 
     /// <summary>What keeps the command from starting, or <c>null</c>.</summary>
-    internal string? Delay =>
+    public string? Delay =>
         Current is { DesiredState: TaskState.Ready, Status: { State: < TaskState.Ready } status }
             ? new[] { status.Error, status.Message }.FirstOrDefault(text => text.Length > 0)
             : null;
@@ -28,7 +28,7 @@ internal sealed class ServiceRun(IObjectStore store, TaskExecs execs, SwarmTask 
 
     /// <summary>Stores the job and returns its task.</summary>
     /// <exception cref="ControlException">The service does not exist, or the command cannot run now.</exception>
-    internal static Task<SwarmTask> CreateAsync(
+    public static Task<SwarmTask> CreateAsync(
         IObjectStore store,
         string service,
         RunCommand command,
@@ -47,7 +47,7 @@ internal sealed class ServiceRun(IObjectStore store, TaskExecs execs, SwarmTask 
 
     /// <summary>Waits for the container, and returns the exec through which the client gets its streams.</summary>
     /// <exception cref="ControlException">The task cannot be placed or prepared.</exception>
-    internal async Task<TaskExec> PrepareAsync(CancellationToken cancellation)
+    public async Task<TaskExec> PrepareAsync(CancellationToken cancellation)
     {
         // This manager's replica may not have the new task yet.
         await store.ReadAsync(cancellation);
@@ -68,7 +68,7 @@ internal sealed class ServiceRun(IObjectStore store, TaskExecs execs, SwarmTask 
 
     /// <summary>Starts the command when its client has attached. Returns its exit status, and any error of the cluster.</summary>
     /// <exception cref="ControlException">The order to start could not be stored.</exception>
-    internal async Task<(int Status, string? Error)> RunAsync(TaskExec exec, CancellationToken cancellation)
+    public async Task<(int Status, string? Error)> RunAsync(TaskExec exec, CancellationToken cancellation)
     {
         using var watching = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var over = WaitAsync(_ => false, watching.Token);
@@ -107,7 +107,7 @@ internal sealed class ServiceRun(IObjectStore store, TaskExecs execs, SwarmTask 
     }
 
     /// <summary>Removes the job, which stops a command that still runs. Returns a warning if that is left to the leader.</summary>
-    internal async Task<string?> RemoveAsync()
+    public async Task<string?> RemoveAsync()
     {
         try
         {

@@ -41,7 +41,7 @@ public sealed class UiTokens(byte[] key, TimeProvider time)
     public UiToken? ReadSession(string? session) => Read("session", session);
 
     /// <summary>Returns the tokens of read-only sessions. They have their own key and path, so none passes for one of these.</summary>
-    internal UiTokens ForReaders() => new(HMACSHA256.HashData(key, "read-only"u8), time);
+    public UiTokens ForReaders() => new(HMACSHA256.HashData(key, "read-only"u8), time);
 
     private string Create(string purpose, TimeSpan lifetime)
     {

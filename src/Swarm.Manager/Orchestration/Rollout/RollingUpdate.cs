@@ -8,7 +8,7 @@ namespace Swarm.Manager.Orchestration.Rollout;
 /// Keeps the record of a service's update: begins it, says what it waits for, and ends it. All its state is in the store, so a new
 /// leader continues where the last one stopped. The steps of a pass return the changed service, or <c>null</c> if it stays.
 /// </summary>
-internal static class RollingUpdate
+public static class RollingUpdate
 {
     /// <summary>Every update waits for its tasks to start, so that is worth a message only if it lasts.</summary>
     private static readonly TimeSpan OrdinaryWait = TimeSpan.FromSeconds(10);
@@ -17,7 +17,7 @@ internal static class RollingUpdate
         service.With(update with { To = service.History.Current, StartedAt = now, ProgressAt = now });
 
     /// <summary>Describes an update or rollback that has not ended. Returns <c>null</c> if there is none.</summary>
-    internal static string? Unfinished(Service service) =>
+    public static string? Unfinished(Service service) =>
         service.UpdateStatus?.State switch
         {
             UpdateState.Updating => "an update is in progress",

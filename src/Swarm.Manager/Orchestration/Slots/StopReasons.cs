@@ -3,7 +3,7 @@ using Swarm.Model;
 namespace Swarm.Manager.Orchestration.Slots;
 
 /// <summary>What a task that the cluster has stopped shows as its error. `service ps` prints the first 29 characters.</summary>
-internal static class StopReasons
+public static class StopReasons
 {
     internal const string Update = "replaced by an update";
     internal const string Rollback = "replaced by a rollback";
@@ -25,7 +25,7 @@ internal static class StopReasons
 
     internal static string Silent(Node node) => $"node {node.Description.Hostname} did not respond";
 
-    internal static string Drained(Node node) => $"node {node.Description.Hostname} was drained";
+    public static string Drained(Node node) => $"node {node.Description.Hostname} was drained";
 
     internal static string Sick(Node node) => $"the disk of node {node.Description.Hostname} has failed";
 

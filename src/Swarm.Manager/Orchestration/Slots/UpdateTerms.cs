@@ -3,12 +3,12 @@ using Swarm.Model;
 namespace Swarm.Manager.Orchestration.Slots;
 
 /// <summary>The state and the settings of a service's latest update or rollback.</summary>
-internal sealed class UpdateTerms(Service service)
+public sealed class UpdateTerms(Service service)
 {
     /// <summary>SwarmKit's default monitor period.</summary>
     private static readonly TimeSpan DefaultMonitor = TimeSpan.FromSeconds(5);
 
-    internal static readonly UpdateConfig Default = new() { Parallelism = 1 };
+    public static readonly UpdateConfig Default = new() { Parallelism = 1 };
 
     private readonly HashSet<string> _failed = [.. service.Update?.FailedSlots ?? []];
 
@@ -27,7 +27,7 @@ internal sealed class UpdateTerms(Service service)
     internal UpdateConfig Config => IsRollingBack ? RollbackOf(service.Spec) : service.Spec.Update ?? Default;
 
     /// <summary>A user who wants updates to start first has not asked for a rollback that stops first.</summary>
-    internal static UpdateConfig RollbackOf(ServiceSpec spec) => spec.Rollback ?? Default with { Order = (spec.Update ?? Default).Order };
+    public static UpdateConfig RollbackOf(ServiceSpec spec) => spec.Rollback ?? Default with { Order = (spec.Update ?? Default).Order };
 
     /// <summary>Whether all tasks are replaced together, which is how users keep two versions from meeting.</summary>
     internal bool IsAllAtOnce => IsActive && IsUnfinished && Config is { Parallelism: 0, Order: UpdateOrder.StopFirst };

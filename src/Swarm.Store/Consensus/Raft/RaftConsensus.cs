@@ -125,7 +125,7 @@ public sealed partial class RaftConsensus : IConsensus
     /// Completes with the proof when a leader contradicts an entry that is committed here. This node then neither answers other
     /// managers nor stands for election, and its owner must stop using it.
     /// </summary>
-    internal Task<string> Diverged => _diverged.Task;
+    public Task<string> Diverged => _diverged.Task;
 
     /// <summary>
     /// Since when and why the log cannot be written, such as a full disk. The node does not lead during that time.
@@ -144,7 +144,7 @@ public sealed partial class RaftConsensus : IConsensus
     internal long LastIndex => _log.LastIndex;
 
     /// <summary>The term and index of the last entry. If a leader is just replacing that entry, the term is this leader's.</summary>
-    internal (long Term, long Index) LastEntry
+    public (long Term, long Index) LastEntry
     {
         get
         {

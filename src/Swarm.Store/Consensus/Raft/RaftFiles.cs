@@ -8,7 +8,7 @@ namespace Swarm.Store.Consensus.Raft;
 /// The node refuses to start if a required file is missing, whereas DotNext's own storage would silently start empty
 /// (docs/architecture/store.md, H9).
 /// </summary>
-internal sealed class RaftFiles : IDisposable
+public sealed class RaftFiles : IDisposable
 {
     private readonly string _directory;
     private readonly RaftOptions _options;
@@ -42,7 +42,7 @@ internal sealed class RaftFiles : IDisposable
 
     internal string SnapshotDirectory => Path.Combine(_directory, "snapshots");
 
-    internal static string MembersPath(string directory) => Path.Combine(directory, "members");
+    public static string MembersPath(string directory) => Path.Combine(directory, "members");
 
     private static string LogDirectory(string directory) => Path.Combine(directory, "log");
 

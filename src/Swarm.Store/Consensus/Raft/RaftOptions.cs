@@ -99,7 +99,7 @@ public sealed record RaftOptions
     public TimeSpan Abstention => 2 * UpperElectionTimeout;
 
     /// <summary>Returns the cluster's settings, which replace <see cref="SnapshotEvery"/> and <see cref="KeptBehindSnapshot"/>.</summary>
-    internal Func<ClusterSpec?>? Settings { get; init; }
+    public Func<ClusterSpec?>? Settings { get; init; }
 
     internal Compaction Compaction => Settings is null ? new(SnapshotEvery, KeptBehindSnapshot, 0) : Compaction.Of(Settings());
 

@@ -8,7 +8,7 @@ namespace Swarm.Store.Consensus.Raft;
 /// <param name="Heartbeat">0 if not set. Clamped to a tenth of the election ticks.</param>
 public readonly record struct RaftTicks(uint Election, uint Heartbeat)
 {
-    internal const uint Shortest = 10,
+    public const uint Shortest = 10,
         Longest = 1000;
     private const double HeartbeatsPerElection = 10;
 

@@ -7,7 +7,7 @@ namespace Swarm.Commands.Daemon;
 /// Reads dockerd's command line with the parser of docker's commands, which has the grammar and the messages of pflag.
 /// System.CommandLine supports neither (decision 0030).
 /// </summary>
-internal sealed class FlagReader(IReadOnlyList<DaemonFlag> flags)
+public sealed class FlagReader(IReadOnlyList<DaemonFlag> flags)
 {
     /// <exception cref="FlagException">The command line is invalid. The message is pflag's.</exception>
     public FlagValues Read(IReadOnlyList<string> arguments, string program)

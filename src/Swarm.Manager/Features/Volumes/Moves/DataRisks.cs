@@ -8,7 +8,7 @@ namespace Swarm.Manager.Features.Volumes.Moves;
 /// <summary>
 /// Finds services that do not get what their author may think. Each warning says why neither a default nor a refusal can replace it.
 /// </summary>
-internal static class DataRisks
+public static class DataRisks
 {
     internal const string Topic = "data",
         DeviceTopic = "volume device";
@@ -26,7 +26,7 @@ internal static class DataRisks
             .Where(service => service is { PendingDelete: false, Run: null })
             .SelectMany(service => Of(view, service.Spec));
 
-    internal static IEnumerable<Condition> Of(StoreView view, ServiceSpec spec)
+    public static IEnumerable<Condition> Of(StoreView view, ServiceSpec spec)
     {
         var (map, task) = (new VolumeMap(view), VolumeMap.Prototype(new Service { Spec = spec }, 1));
         return [.. OfStandby(view, spec, task), .. OfOtherOwners(map, spec, task).DistinctBy(risk => risk.Subject)];

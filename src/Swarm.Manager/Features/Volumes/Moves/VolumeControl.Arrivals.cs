@@ -11,7 +11,7 @@ public sealed partial class VolumeControl
 {
     /// <summary>Returns for each volume the id of the node on which its tasks will run. If none suits them yet, it moves later.</summary>
     /// <param name="view">Has the services as they will be.</param>
-    internal static Dictionary<string, string> NodesFor(StoreView view, IEnumerable<string> names)
+    public static Dictionary<string, string> NodesFor(StoreView view, IEnumerable<string> names)
     {
         var (map, nodes) = (new VolumeMap(view), new Dictionary<string, string>());
         var plan = new MovePlan(map, view.Now);
@@ -42,7 +42,7 @@ public sealed partial class VolumeControl
     /// <summary>Makes a tree the data of a volume, and returns when tasks would get it. No task sees a part of it.</summary>
     /// <param name="replaces">Whether the volume may exist. Its former data is set aside.</param>
     /// <param name="how">Lets several existing volumes switch together, so that no task starts with only some of them.</param>
-    internal async Task FillAsync(
+    public async Task FillAsync(
         string name,
         (string Stack, string Path) origin,
         string node,

@@ -10,7 +10,7 @@ namespace Swarm.Manager.Features.Volumes.Moves;
 /// <param name="DataId">The identity of the data in a backup, or empty for new data.</param>
 /// <param name="Joins">A volume whose replacement is held, and switches together with this one. Otherwise empty.</param>
 /// <param name="IsHeld">Whether the switch waits for another replacement to join.</param>
-internal sealed record Replacement(string DataId = "", string Joins = "", bool IsHeld = false);
+public sealed record Replacement(string DataId = "", string Joins = "", bool IsHeld = false);
 
 /// <summary>The requests with which an operator chooses other data for a volume. The former data is always kept.</summary>
 public sealed partial class VolumeControl
@@ -29,7 +29,7 @@ public sealed partial class VolumeControl
     public Task<(string VolumeId, string NodeId)> AdoptAsync(string volume, string node, CancellationToken cancellation) =>
         AdoptAsync(volume, node, copyId: "", cancellation);
 
-    internal async Task<(string VolumeId, string NodeId)> ReplaceAsync(
+    public async Task<(string VolumeId, string NodeId)> ReplaceAsync(
         string volume,
         string node,
         Stream? archive,
@@ -88,7 +88,7 @@ public sealed partial class VolumeControl
     }
 
     /// <param name="copyId">The start of the copy's id. Without it, a live copy comes first, and then the latest generation.</param>
-    internal async Task<(string VolumeId, string NodeId)> AdoptAsync(
+    public async Task<(string VolumeId, string NodeId)> AdoptAsync(
         string volume,
         string node,
         string copyId,
@@ -114,7 +114,7 @@ public sealed partial class VolumeControl
     }
 
     /// <summary>Makes the standby of a volume its current copy, together with those of the other volumes of its tasks.</summary>
-    internal async Task<(string VolumeId, string NodeId)> PromoteAsync(string volume, CancellationToken cancellation)
+    public async Task<(string VolumeId, string NodeId)> PromoteAsync(string volume, CancellationToken cancellation)
     {
         var map = new VolumeMap(await store.ReadAsync(cancellation));
         var found = Find(map, volume);

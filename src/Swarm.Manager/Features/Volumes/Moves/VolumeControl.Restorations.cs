@@ -4,13 +4,13 @@ using Swarm.Rpc.Volumes;
 namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>Describes a volume or a path of a node that is to get a backup. See <see cref="DataFill"/>.</summary>
-internal sealed record Restoration(string Name, Dictionary<string, string> Labels, string DataId, bool NeedsDevice, bool IsDryRun);
+public sealed record Restoration(string Name, Dictionary<string, string> Labels, string DataId, bool NeedsDevice, bool IsDryRun);
 
 /// <summary>The request that restores data of which the cluster has no record.</summary>
 public sealed partial class VolumeControl
 {
     /// <inheritdoc cref="INodeVolumes.TryFillAsync"/>
-    internal async Task<bool> TryFillAsync(Restoration target, string node, Stream archive, CancellationToken cancellation)
+    public async Task<bool> TryFillAsync(Restoration target, string node, Stream archive, CancellationToken cancellation)
     {
         var fill = new DataFill
         {

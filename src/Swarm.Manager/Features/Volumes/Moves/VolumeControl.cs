@@ -96,7 +96,7 @@ public sealed partial class VolumeControl(IObjectStore store, VolumeDialer? dial
 
     /// <param name="copyId">The start of the id of one copy, or empty for all.</param>
     /// <param name="force">Whether copies are deleted that may be the last with their data.</param>
-    internal async Task DiscardAsync(string name, string node, string copyId, bool force, CancellationToken cancellation)
+    public async Task DiscardAsync(string name, string node, string copyId, bool force, CancellationToken cancellation)
     {
         var (map, nodeId, copies) = await OthersAsync(name, node, copyId, cancellation);
 
@@ -133,7 +133,7 @@ public sealed partial class VolumeControl(IObjectStore store, VolumeDialer? dial
         ExportAsync([name], node, (pause, null, false, false), archive, cancellation);
 
     /// <summary>Writes volumes of a node as they are at one moment. See <see cref="VolumeExport"/>.</summary>
-    internal Task ExportAsync(
+    public Task ExportAsync(
         IReadOnlyList<string> names,
         string node,
         (bool Pause, TimeSpan? PauseLimit, bool IsSparse, bool ReportsFreeze) how,
@@ -154,7 +154,7 @@ public sealed partial class VolumeControl(IObjectStore store, VolumeDialer? dial
     }
 
     /// <summary>A machine that has left and joined again has two records with one host name.</summary>
-    internal static Node NodeOf(StoreView view, string reference)
+    public static Node NodeOf(StoreView view, string reference)
     {
         var present = view.Nodes.Where(node => node.Description.Hostname == reference && VolumeTexts.AbsenceOf(node) is null).ToList();
         return present is [var only] ? only : view.Node(reference);

@@ -4,4 +4,4 @@ namespace Swarm.Store.Consensus.Raft.Disk;
 /// The disk's contents are unknown: a sync failed, or a partial write could not be undone. The process must exit; the
 /// next start checks the files.
 /// </summary>
-public sealed class BrokenDiskException(IOException cause) : IOException(cause.Message, cause);
+internal sealed class BrokenDiskException(IOException cause) : IOException(cause.Message, cause);
