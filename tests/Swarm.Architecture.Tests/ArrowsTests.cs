@@ -88,7 +88,7 @@ public sealed class ArrowsTests
             "Swarm.Compose",
         ],
         ["Swarm.Lab"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Networking", .. Engine],
-        ["Swarm.Chaos"] = [.. Client, "Swarm.Linux", .. Engine, "Swarm.Compose", "Swarm.Networking", "Swarm.Lab"],
+        ["Swarm.Chaos"] = [.. Client, "Swarm.Model", "Swarm.Linux", .. Engine, "Swarm.Compose", "Swarm.Networking", "Swarm.Lab"],
     };
 
     public static TheoryData<string> Projects => [.. Allowed.Keys];

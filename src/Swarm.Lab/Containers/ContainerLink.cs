@@ -110,7 +110,8 @@ public sealed class ContainerLink : IDisposable
         // The interface goes last, because another link can then take its position.
         foreach (var source in Sources)
         {
-            _ = new ProgramCall("ip", "rule", "del", "priority", Table, "iif", source) { Start = _space.Start }.Run(); // missing if it was never added
+            // The rule is missing if it was never added.
+            _ = new ProgramCall("ip", "rule", "del", "priority", Table, "iif", source) { Start = _space.Start }.Run();
         }
 
         _ = new ProgramCall("nft", "delete", "table", "ip", Name) { Start = _space.Start }.Run();
@@ -173,12 +174,8 @@ public sealed class ContainerLink : IDisposable
                 }
             }
             """;
-        if (
-            new ProgramCall("nft", rules) { Start = _space.Start }
-                .Run()
-                .Failure is
-            { } error
-        )
+        var call = new ProgramCall("nft", rules) { Start = _space.Start };
+        if (call.Run().Failure is { } error)
         {
             throw new IOException($"nft cannot change the container's network: {error}");
         }
@@ -221,12 +218,8 @@ public sealed class ContainerLink : IDisposable
     /// <summary>Runs commands of ip(8) in one process.</summary>
     private void RunBatch(IEnumerable<string> commands)
     {
-        if (
-            new ProgramCall("ip", "-batch", "-") { Input = string.Join('\n', commands) + "\n", Start = _space.Start }
-                .Run()
-                .Failure is
-            { } error
-        )
+        var call = new ProgramCall("ip", "-batch", "-") { Input = string.Join('\n', commands) + "\n", Start = _space.Start };
+        if (call.Run().Failure is { } error)
         {
             throw new IOException($"ip cannot change the container's network: {error}");
         }

@@ -34,12 +34,8 @@ internal static class Delay
                     Limit.ToString(CultureInfo.InvariantCulture),
                 ]
                 : ["noqueue"];
-        if (
-            new ProgramCall("tc", ["qdisc", "replace", "dev", Fabric.NodeLink, "root", .. queue]) { Start = node.Start }
-                .Run()
-                .Failure is
-            { } error
-        )
+        var call = new ProgramCall("tc", ["qdisc", "replace", "dev", Fabric.NodeLink, "root", .. queue]) { Start = node.Start };
+        if (call.Run().Failure is { } error)
         {
             throw new LabException($"tc cannot delay packets: {error}");
         }

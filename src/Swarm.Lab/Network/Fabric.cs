@@ -170,12 +170,8 @@ internal sealed class Fabric(LabHost host, string lab)
     {
         var rules = Partition.Rules(record, node);
         using var netns = NetworkNamespace.Open(NamespaceFile(host.Paths(lab, node).Namespace));
-        if (
-            new ProgramCall("nft", "-f", "-") { Input = rules, Start = netns.Start }
-                .Run()
-                .Failure is
-            { } error
-        )
+        var call = new ProgramCall("nft", "-f", "-") { Input = rules, Start = netns.Start };
+        if (call.Run().Failure is { } error)
         {
             throw new LabException($"cannot apply the network rules of {node}: {error}");
         }

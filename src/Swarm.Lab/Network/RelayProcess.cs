@@ -55,12 +55,8 @@ internal sealed class RelayProcess(LabHost host, string lab)
         using var route = RouteSocket.In(space);
         route.TryDeleteLink(LinkName); // ends a relay that a crashed command did not record
         using var device = space.Run(() => TunDevice.Open(LinkName, isEthernet: true));
-        if (
-            new ProgramCall("ip", "link", "set", "dev", LinkName, "txqueuelen", QueueLength) { Start = space.Start }
-                .Run()
-                .Failure is
-            { } error
-        )
+        var call = new ProgramCall("ip", "link", "set", "dev", LinkName, "txqueuelen", QueueLength) { Start = space.Start };
+        if (call.Run().Failure is { } error)
         {
             throw new LabException($"ip cannot set the queue length of the relay's interface: {error}");
         }
