@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
+using Swarm.Linux;
 
 namespace Swarm.Api.Client;
 
@@ -63,7 +64,7 @@ public sealed class SshTransport(IReadOnlyList<string> arguments) : EngineTransp
     }
 
     /// <summary>The standard streams of a process as one connection. If the process fails, its stderr becomes the error message.</summary>
-    private sealed class ProgramStream : Stream
+    private sealed class ProgramStream : SequentialStream
     {
         /// <summary>Maximum number of characters to keep from stderr.</summary>
         private const int MaxError = 4096;
@@ -87,13 +88,6 @@ public sealed class SshTransport(IReadOnlyList<string> arguments) : EngineTransp
 
         public override bool CanRead => true;
         public override bool CanWrite => true;
-        public override bool CanSeek => false;
-        public override long Length => throw new NotSupportedException();
-        public override long Position
-        {
-            get => throw new NotSupportedException();
-            set => throw new NotSupportedException();
-        }
 
         public void FinishInput() => _process.StandardInput.Close();
 
@@ -130,12 +124,6 @@ public sealed class SshTransport(IReadOnlyList<string> arguments) : EngineTransp
 
         public override void Write(byte[] buffer, int offset, int count) =>
             WriteAsync(buffer, offset, count, CancellationToken.None).GetAwaiter().GetResult();
-
-        public override void Flush() { }
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
 
         protected override void Dispose(bool disposing)
         {

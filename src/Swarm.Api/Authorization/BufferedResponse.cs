@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Swarm.Linux;
 
 namespace Swarm.Api.Authorization;
 
@@ -6,7 +7,7 @@ namespace Swarm.Api.Authorization;
 /// Buffers a response with a known length of at most <see cref="Limit"/> bytes until it is released. Everything else passes
 /// through. Disposing the stream does not release the buffer.
 /// </summary>
-internal sealed class BufferedResponse(HttpResponse response, Stream client) : Stream
+internal sealed class BufferedResponse(HttpResponse response, Stream client) : SequentialStream
 {
     public const int Limit = 1 << 20;
     private bool _passes;
@@ -15,17 +16,7 @@ internal sealed class BufferedResponse(HttpResponse response, Stream client) : S
 
     public override bool CanRead => false;
 
-    public override bool CanSeek => false;
-
     public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public async Task ReleaseAsync(CancellationToken cancellation)
     {
@@ -74,12 +65,6 @@ internal sealed class BufferedResponse(HttpResponse response, Stream client) : S
             client.Flush();
         }
     }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     private bool TryHold(ReadOnlySpan<byte> buffer)
     {

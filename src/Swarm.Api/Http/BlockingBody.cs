@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Swarm.Linux;
 
 namespace Swarm.Api.Http;
 
@@ -34,23 +35,13 @@ internal static class BlockingBody
     /// Throws once the client has disconnected. Kestrel silently discards what is written to a closed connection, so the
     /// writer would never stop.
     /// </summary>
-    private sealed class AbortableStream(Stream inner, CancellationToken disconnected) : Stream
+    private sealed class AbortableStream(Stream inner, CancellationToken disconnected) : SequentialStream
     {
         public const int BufferSize = 64 * 1024;
 
         public override bool CanRead => inner.CanRead;
 
         public override bool CanWrite => inner.CanWrite;
-
-        public override bool CanSeek => false;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position
-        {
-            get => throw new NotSupportedException();
-            set => throw new NotSupportedException();
-        }
 
         public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
@@ -73,9 +64,5 @@ internal static class BlockingBody
             disconnected.ThrowIfCancellationRequested();
             inner.Flush();
         }
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
     }
 }

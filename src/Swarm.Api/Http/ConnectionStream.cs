@@ -1,24 +1,16 @@
+using Swarm.Linux;
+
 namespace Swarm.Api.Http;
 
 /// <summary>
 /// Base class for bidirectional client connections: asynchronous only and unbuffered. Subclasses implement the overloads
 /// with <see cref="Memory{T}"/>.
 /// </summary>
-public abstract class ConnectionStream : Stream
+public abstract class ConnectionStream : SequentialStream
 {
     public override bool CanRead => true;
 
     public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public abstract override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default);
 
@@ -32,13 +24,7 @@ public abstract class ConnectionStream : Stream
 
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public override void Flush() { }
-
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException("asynchronous only");
 
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException("asynchronous only");
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 }

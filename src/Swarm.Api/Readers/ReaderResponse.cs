@@ -2,27 +2,18 @@ using System.Buffers;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Swarm.Api.Http;
+using Swarm.Linux;
 
 namespace Swarm.Api.Readers;
 
 /// <summary>Passes on the allowed fields of a response, in which each line is a JSON value. Nothing else reaches the client.</summary>
-internal sealed class ReaderResponse(HttpResponse response, Stream client, ReaderRoute route) : Stream
+internal sealed class ReaderResponse(HttpResponse response, Stream client, ReaderRoute route) : SequentialStream
 {
     private readonly ArrayBufferWriter<byte> _line = new();
 
     public override bool CanRead => false;
 
-    public override bool CanSeek => false;
-
     public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -48,15 +39,7 @@ internal sealed class ReaderResponse(HttpResponse response, Stream client, Reade
 
     public override Task FlushAsync(CancellationToken cancellationToken) => client.FlushAsync(cancellationToken);
 
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
     public override void Flush() => throw new NotSupportedException();
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     private ReadOnlyMemory<byte> Filter(ReadOnlyMemory<byte> line)
     {

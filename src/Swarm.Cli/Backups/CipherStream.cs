@@ -1,7 +1,9 @@
+using Swarm.Linux;
+
 namespace Swarm.Cli.Backups;
 
 /// <summary>Encrypts what is written, or decrypts what is read. It owns the cipher, but not the file.</summary>
-internal sealed class CipherStream(Stream file, BackupCipher cipher, bool isWriting) : Stream
+internal sealed class CipherStream(Stream file, BackupCipher cipher, bool isWriting) : SequentialStream
 {
     private readonly byte[] _chunk = new byte[BackupCipher.ChunkSize + BackupCipher.TagSize];
     private int _position;
@@ -11,16 +13,6 @@ internal sealed class CipherStream(Stream file, BackupCipher cipher, bool isWrit
     public override bool CanRead => !isWriting;
 
     public override bool CanWrite => isWriting;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
@@ -71,12 +63,6 @@ internal sealed class CipherStream(Stream file, BackupCipher cipher, bool isWrit
 
     /// <summary>Writes the last chunk. Disposal does not, so that a failed backup never looks complete.</summary>
     public void Finish() => WriteChunk();
-
-    public override void Flush() { }
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

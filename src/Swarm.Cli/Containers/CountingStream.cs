@@ -1,7 +1,9 @@
+using Swarm.Linux;
+
 namespace Swarm.Cli.Containers;
 
 /// <summary>Counts the bytes that pass. Leaves the inner stream open.</summary>
-internal sealed class CountingStream(Stream inner) : Stream
+internal sealed class CountingStream(Stream inner) : SequentialStream
 {
     public long Count { get; private set; }
 
@@ -9,8 +11,6 @@ internal sealed class CountingStream(Stream inner) : Stream
     public Action<long>? OnCount { get; init; }
     public override bool CanRead => inner.CanRead;
     public override bool CanWrite => inner.CanWrite;
-    public override bool CanSeek => false;
-    public override long Length => throw new NotSupportedException();
     public override long Position
     {
         get => Count;
@@ -32,10 +32,6 @@ internal sealed class CountingStream(Stream inner) : Stream
     }
 
     public override void Flush() => inner.Flush();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     private int Add(int bytes)
     {

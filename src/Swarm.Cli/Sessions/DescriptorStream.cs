@@ -6,20 +6,13 @@ namespace Swarm.Cli.Sessions;
 /// A standard stream, which is written on the calling thread. The streams of .NET start the thread pool and a thread for signals with the
 /// first line of output, edit the lines of a terminal, and leave the offset of a file unchanged for the next program that reads it.
 /// </summary>
-internal sealed class DescriptorStream(int descriptor) : Stream
+internal sealed class DescriptorStream(int descriptor) : SequentialStream
 {
     /// <summary>128 + SIGPIPE, as shells report it.</summary>
     private const int ClosedPipe = 141;
 
     public override bool CanRead => descriptor == 0;
     public override bool CanWrite => !CanRead;
-    public override bool CanSeek => false;
-    public override long Length => throw new NotSupportedException();
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
@@ -58,8 +51,6 @@ internal sealed class DescriptorStream(int descriptor) : Stream
     public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    public override void Flush() { }
-
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public override int Read(byte[] buffer, int offset, int count)
@@ -77,8 +68,4 @@ internal sealed class DescriptorStream(int descriptor) : Stream
 
         return read;
     }
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 }

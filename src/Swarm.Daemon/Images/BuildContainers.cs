@@ -123,21 +123,11 @@ internal sealed class BuildContainers(ContainerEngine engine, RootfsStore rootfs
     }
 
     /// <summary>Splits the output of an attached container into stdout and stderr. Each write has one complete frame.</summary>
-    private sealed class FrameReceiver(Func<bool, ReadOnlyMemory<byte>, ValueTask> output) : Stream
+    private sealed class FrameReceiver(Func<bool, ReadOnlyMemory<byte>, ValueTask> output) : SequentialStream
     {
         public override bool CanRead => true;
 
-        public override bool CanSeek => false;
-
         public override bool CanWrite => true;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position
-        {
-            get => throw new NotSupportedException();
-            set => throw new NotSupportedException();
-        }
 
         public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
         {
@@ -146,13 +136,5 @@ internal sealed class BuildContainers(ContainerEngine engine, RootfsStore rootfs
         }
 
         public override int Read(byte[] buffer, int offset, int count) => 0;
-
-        public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override void Flush() { }
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
     }
 }

@@ -1,9 +1,10 @@
 using System.Text;
+using Swarm.Linux;
 
 namespace Swarm.Engine.Containers;
 
 /// <summary>Keeps the first bytes that are written to it and discards the rest.</summary>
-internal sealed class OutputHead(int maximum) : Stream
+internal sealed class OutputHead(int maximum) : SequentialStream
 {
     private readonly MemoryStream _kept = new();
     private bool _cut;
@@ -12,8 +13,6 @@ internal sealed class OutputHead(int maximum) : Stream
     public string Text => Encoding.UTF8.GetString(_kept.GetBuffer(), 0, (int)_kept.Length) + (_cut ? "..." : "");
 
     public override bool CanRead => false;
-
-    public override bool CanSeek => false;
 
     public override bool CanWrite => true;
 
@@ -39,12 +38,4 @@ internal sealed class OutputHead(int maximum) : Stream
         Write(buffer.Span);
         return ValueTask.CompletedTask;
     }
-
-    public override void Flush() { }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 }

@@ -1,7 +1,9 @@
+using Swarm.Linux;
+
 namespace Swarm.Images.Layers;
 
 /// <summary>Adapts a <see cref="BlobIngest"/> to a stream, for writing a tar archive.</summary>
-internal sealed class IngestStream(BlobIngest ingest, DiskReserve reserve, CancellationToken cancellation) : Stream
+internal sealed class IngestStream(BlobIngest ingest, DiskReserve reserve, CancellationToken cancellation) : SequentialStream
 {
     private bool _onlyZeros = true;
 
@@ -12,8 +14,6 @@ internal sealed class IngestStream(BlobIngest ingest, DiskReserve reserve, Cance
     public Action<long>? Written { get; init; }
 
     public override bool CanRead => false;
-
-    public override bool CanSeek => false;
 
     public override bool CanWrite => true;
 
@@ -35,12 +35,4 @@ internal sealed class IngestStream(BlobIngest ingest, DiskReserve reserve, Cance
     }
 
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
-
-    public override void Flush() { }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 }

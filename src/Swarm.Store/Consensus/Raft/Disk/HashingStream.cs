@@ -1,21 +1,15 @@
 using System.IO.Hashing;
+using Swarm.Linux;
 
 namespace Swarm.Store.Consensus.Raft.Disk;
 
 /// <summary>Writes through to a stream and appends the XxHash128 of the written bytes as a trailer.</summary>
-internal sealed class HashingStream(Stream output) : Stream
+internal sealed class HashingStream(Stream output) : SequentialStream
 {
     private readonly XxHash128 _hash = new();
 
     public override bool CanRead => false;
-    public override bool CanSeek => false;
     public override bool CanWrite => true;
-    public override long Length => throw new NotSupportedException();
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     internal void WriteTrailer() => output.Write(_hash.GetCurrentHash());
 
@@ -28,10 +22,4 @@ internal sealed class HashingStream(Stream output) : Stream
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
     public override void Flush() => output.Flush();
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Swarm.Linux;
 
 namespace Swarm.Store.Consensus.Raft.Disk;
 
@@ -6,7 +7,7 @@ namespace Swarm.Store.Consensus.Raft.Disk;
 /// <exception cref="InvalidDataException">
 /// The file is damaged, truncated or a different one. Thrown by the constructor and by every read.
 /// </exception>
-internal sealed class SealedReader : Stream
+internal sealed class SealedReader : SequentialStream
 {
     private const int SealedChunk = SealedWriter.ChunkSize + SealedWriter.TagSize;
     private readonly IDiskFile _file;
@@ -45,7 +46,6 @@ internal sealed class SealedReader : Stream
     internal long Term { get; }
 
     public override bool CanRead => true;
-    public override bool CanSeek => false;
     public override bool CanWrite => false;
 
     /// <summary>Length of the returned content in bytes.</summary>
@@ -86,14 +86,6 @@ internal sealed class SealedReader : Stream
             Fill();
         }
     }
-
-    public override void Flush() { }
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
+using Swarm.Linux;
 
 namespace Swarm.Store.Consensus.Raft.Disk;
 
@@ -9,7 +10,7 @@ namespace Swarm.Store.Consensus.Raft.Disk;
 /// nonce is the chunk number, and a last-chunk flag is the associated data, so chunks cannot be reordered and the end
 /// cannot be truncated unnoticed.
 /// </summary>
-internal sealed class SealedWriter : Stream
+internal sealed class SealedWriter : SequentialStream
 {
     internal const int ChunkSize = 64 << 10;
     internal const int TagSize = 16;
@@ -36,9 +37,7 @@ internal sealed class SealedWriter : Stream
     }
 
     public override bool CanRead => false;
-    public override bool CanSeek => false;
     public override bool CanWrite => true;
-    public override long Length => throw new NotSupportedException();
 
     /// <summary>Number of content bytes written so far.</summary>
     public override long Position
@@ -72,14 +71,6 @@ internal sealed class SealedWriter : Stream
         Seal(last: true);
         _file.Sync();
     }
-
-    public override void Flush() { }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     internal static void Describe(long number, bool last, Span<byte> nonce, Span<byte> associated)
     {
