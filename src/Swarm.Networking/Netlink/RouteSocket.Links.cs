@@ -130,31 +130,13 @@ public sealed partial class RouteSocket
     /// Lets a bridge send a frame back through the port that it came from, for containers that use their own published
     /// port.
     /// </summary>
-    public void SetHairpin(string name, bool on) =>
-        SetLink(name, $"set hairpin of bridge port {name}", request =>
-            request
-                .Nest(LinkInfo)
-                .Add(InfoSlaveKind, "bridge"u8)
-                .Nest(InfoSlaveData)
-                .Add(BridgePortMode, [on ? (byte)1 : (byte)0])
-                .End()
-                .End()
-        );
+    public void SetHairpin(string name, bool on) => SetBridgePort(name, "hairpin", BridgePortMode, on);
 
     /// <summary>
     /// Blocks traffic between isolated bridge ports. The bridge's own address and other networks stay reachable
     /// (ip-link(8)).
     /// </summary>
-    public void SetIsolated(string name, bool on) =>
-        SetLink(name, $"set isolation of bridge port {name}", request =>
-            request
-                .Nest(LinkInfo)
-                .Add(InfoSlaveKind, "bridge"u8)
-                .Nest(InfoSlaveData)
-                .Add(BridgePortIsolated, [on ? (byte)1 : (byte)0])
-                .End()
-                .End()
-        );
+    public void SetIsolated(string name, bool on) => SetBridgePort(name, "isolation", BridgePortIsolated, on);
 
     public IReadOnlyList<Link> Links() => _netlink.Dump(() => LinkRequest(GetLink, FlagDump, 0), "list links", ParseLink);
 
@@ -164,6 +146,11 @@ public sealed partial class RouteSocket
 
     /// <inheritdoc cref="FindLink(string)"/>
     public Link? FindLink(int index) => _netlink.Get(LinkRequest(GetLink, 0, index), $"find link {index}", ParseLink);
+
+    private void SetBridgePort(string name, string what, ushort attribute, bool on) =>
+        SetLink(name, $"set {what} of bridge port {name}", request =>
+            request.Nest(LinkInfo).Add(InfoSlaveKind, "bridge"u8).Nest(InfoSlaveData).Add(attribute, [on ? (byte)1 : (byte)0]).End().End()
+        );
 
     private void AddLink(string name, string kind, PhysicalAddress? mac)
     {
