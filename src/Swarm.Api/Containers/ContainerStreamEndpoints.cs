@@ -51,8 +51,8 @@ internal static class ContainerStreamEndpoints
             stderr,
             context.QueryBool("follow"),
             context.QueryBool("timestamps"),
-            Timestamp(context, engine, "since"),
-            Timestamp(context, engine, "until"),
+            PruneUntil.OfQuery(context, "since", engine.Now),
+            PruneUntil.OfQuery(context, "until", engine.Now),
             Tail(context)
         );
         var tty = container.Record.Config.Tty;
@@ -102,17 +102,4 @@ internal static class ContainerStreamEndpoints
             "" or "all" => null,
             var text => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : null,
         };
-
-    /// <summary>
-    /// Reads a point in time in the format of <see cref="PruneUntil.Moment"/>. Returns <c>null</c> if it is missing or 0.
-    /// </summary>
-    /// <exception cref="EngineException">400: the value is malformed.</exception>
-    private static DateTimeOffset? Timestamp(HttpContext context, ContainerEngine engine, string name)
-    {
-        var text = context.QueryString(name);
-        return text is "" or "0"
-            ? null
-            : PruneUntil.Moment(text, engine.Now)
-                ?? throw EngineException.BadRequest($"invalid value for \"{name}\": failed to parse value as time or duration: \"{text}\"");
-    }
 }

@@ -35,8 +35,8 @@ internal static class EventEndpoints
     private static async Task StreamAsync(HttpContext context, EventBus events, TimeProvider time)
     {
         var filters = Filters.Read(context, ["type", "event", "label", "scope", "action", .. Objects]);
-        var since = Moment(context, "since", time);
-        var until = Moment(context, "until", time);
+        var since = PruneUntil.OfQuery(context, "since", time.GetUtcNow());
+        var until = PruneUntil.OfQuery(context, "until", time.GetUtcNow());
         if (since > until)
         {
             throw EngineException.BadRequest(
@@ -81,16 +81,6 @@ internal static class EventEndpoints
         {
             // The time of `until` has been reached.
         }
-    }
-
-    /// <exception cref="EngineException">400: the value is malformed.</exception>
-    private static DateTimeOffset? Moment(HttpContext context, string name, TimeProvider time)
-    {
-        var text = context.QueryString(name);
-        return text is "" or "0"
-            ? null
-            : PruneUntil.Moment(text, time.GetUtcNow())
-                ?? throw EngineException.BadRequest($"invalid value for \"{name}\": failed to parse value as time or duration: \"{text}\"");
     }
 
     private static bool MayMatchMissedEvents(Filters filters) =>

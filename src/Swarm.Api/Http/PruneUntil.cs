@@ -1,4 +1,5 @@
 using System.Globalization;
+using Microsoft.AspNetCore.Http;
 using Swarm.Images;
 
 namespace Swarm.Api.Http;
@@ -28,10 +29,24 @@ internal static class PruneUntil
             ?? throw EngineException.BadRequest($"invalid filter 'until={text}': failed to parse value as time or duration: \"{text}\"");
     }
 
+    /// <summary>Reads the same format in a parameter of the query. Returns <c>null</c> if it is missing or 0.</summary>
+    /// <exception cref="EngineException">400: the value is malformed.</exception>
+    public static DateTimeOffset? OfQuery(HttpContext context, string name, DateTimeOffset now)
+    {
+        var text = context.QueryString(name);
+        if (text is "" or "0")
+        {
+            return null;
+        }
+
+        return Moment(text, now)
+            ?? throw EngineException.BadRequest($"invalid value for \"{name}\": failed to parse value as time or duration: \"{text}\"");
+    }
+
     /// <summary>
     /// Parses Unix seconds with an optional fraction, RFC 3339, a date, or a duration before <paramref name="now"/>.
     /// </summary>
-    public static DateTimeOffset? Moment(string text, DateTimeOffset now)
+    private static DateTimeOffset? Moment(string text, DateTimeOffset now)
     {
         if (
             decimal.TryParse(

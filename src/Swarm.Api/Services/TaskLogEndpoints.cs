@@ -100,8 +100,8 @@ internal static class TaskLogEndpoints
             stdout,
             stderr,
             context.QueryBool("follow"),
-            Moment(context, "since", time),
-            Moment(context, "until", time),
+            PruneUntil.OfQuery(context, "since", time.GetUtcNow()),
+            PruneUntil.OfQuery(context, "until", time.GetUtcNow()),
             Tail(context)
         );
         return (options, context.QueryBool("timestamps"), context.QueryBool("details"));
@@ -121,14 +121,5 @@ internal static class TaskLogEndpoints
         }
 
         return count >= 0 ? count : throw EngineException.BadRequest("negative tail values not supported");
-    }
-
-    private static DateTimeOffset? Moment(HttpContext context, string name, TimeProvider time)
-    {
-        var text = context.QueryString(name);
-        return text is "" or "0"
-            ? null
-            : PruneUntil.Moment(text, time.GetUtcNow())
-                ?? throw EngineException.BadRequest($"invalid value for \"{name}\": failed to parse value as time or duration: \"{text}\"");
     }
 }
