@@ -211,7 +211,7 @@ public sealed record NodeDescription : VersionedRecord
     [Key(23)]
     public bool LimitsAccess { get; init; }
 
-    /// <summary>Whether the node takes part in the trial before a cluster is encrypted, and converts its networks.</summary>
+    /// <summary>Reserves its key.</summary>
     [Key(24)]
     public bool TriesEncryption { get; init; }
 
@@ -219,9 +219,13 @@ public sealed record NodeDescription : VersionedRecord
     [Key(25)]
     public NodeFirewall? Firewall { get; init; }
 
-    /// <summary>Whether the node reads the value `none` of a label for access as the end of a protection.</summary>
+    /// <summary>Reserves its key.</summary>
     [Key(26)]
     public bool KnowsNone { get; init; }
+
+    /// <summary>Nodes name their release from 1.5 on. Only <see cref="ClusterLevel"/> reads it.</summary>
+    [Key(27)]
+    public Release Release { get; init; }
 }
 
 [MessagePackObject]

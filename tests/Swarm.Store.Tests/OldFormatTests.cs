@@ -134,6 +134,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("firewalls.snapshot"))), GoldenFirewalls.All);
 
     [Fact]
+    public void Record_of_the_first_node_that_names_its_release_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("releases.snapshot"))), GoldenReleases.All);
+
+    [Fact]
     public void Records_of_the_first_late_crashes_and_former_sites_can_be_loaded() =>
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("crashes.snapshot"))), GoldenCrashes.All);
 

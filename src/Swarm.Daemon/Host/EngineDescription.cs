@@ -22,6 +22,9 @@ internal static class EngineDescription
                 Generic = GenericResources(options.GenericResources),
             },
             EngineVersion = ProgramVersion.Current.Text,
+            Release = ClusterLevel.Current,
+
+            // Managers of 1.4 read these flags. Release 1.6 sends only those that the readers of stored data need.
             SharesImages = true,
             RunsCommands = true,
             RunsProjects = true,
@@ -34,8 +37,7 @@ internal static class EngineDescription
             RunsDeployments = true,
             GuardsBlobs = true,
             LimitsAccess = true,
-            TriesEncryption = true,
-            KnowsNone = true,
+
             MetricsAddress = options.Metrics?.ToString() ?? "",
             EngineLabels = ImmutableSortedDictionary.CreateRange(
                 StringComparer.Ordinal,

@@ -35,6 +35,7 @@ internal sealed class DispatcherTerm
     private readonly VolumeFeed _volumes;
     private readonly CloneGuard _clones;
     private readonly RecoveryGuard _recoveries;
+    private readonly ReleaseGuard _releases;
     private readonly ContainerAttachments _attachments;
     private readonly TimeProvider _time;
 
@@ -60,6 +61,7 @@ internal sealed class DispatcherTerm
         _volumes = new VolumeFeed(store.View);
         _clones = new CloneGuard(supervisor.Conditions, time);
         _recoveries = new RecoveryGuard(supervisor.Conditions);
+        _releases = new ReleaseGuard(supervisor.Conditions);
         _attachments = new ContainerAttachments(store, random, time, loggers.CreateLogger<ContainerAttachments>());
     }
 
@@ -202,6 +204,13 @@ internal sealed class DispatcherTerm
             _clones.Check(known, _sessions.Find(caller.NodeId), request, LivenessLoop.PeriodOf(_store.View));
         }
 
+        if (_releases.RefusalOf(caller.NodeId, request.Description) is { } refusal)
+        {
+            // Users need its name and version, and the managers must know not to give it a vote.
+            await UpdateAsync(caller, node => node with { Description = Printable(request.Description) }, cancellation);
+            throw refusal;
+        }
+
         _liveness.NoteReturn(_store.View, caller.NodeId);
         var session = _sessions.Open(id, caller.NodeId, request.Instance);
         using var alive = CancellationTokenSource.CreateLinkedTokenSource(cancellation, session.Ended, _leading);
@@ -272,11 +281,7 @@ internal sealed class DispatcherTerm
             node =>
                 node with
                 {
-                    // A worker chooses its host name, and many commands print it.
-                    Description = request.Description with
-                    {
-                        Hostname = TerminalText.Printable(request.Description.Hostname),
-                    },
+                    Description = Printable(request.Description),
                     Status = new NodeStatus
                     {
                         State = request.IsShuttingDown ? NodeState.Disconnected : NodeState.Ready,
@@ -293,6 +298,13 @@ internal sealed class DispatcherTerm
                 },
             cancellation
         );
+
+    /// <summary>A worker chooses its host name, and many commands print it.</summary>
+    private static NodeDescription Printable(NodeDescription description) =>
+        description with
+        {
+            Hostname = TerminalText.Printable(description.Hostname),
+        };
 
     private bool HadOnlyToReconnect(Node node) =>
         node.Status.State == NodeState.Down && _store.View.Now - node.Status.Since < NodeHealth.ReconnectTime;

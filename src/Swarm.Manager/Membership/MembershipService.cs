@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Clients;
@@ -24,6 +25,9 @@ public sealed class MembershipService(
     /// </summary>
     private const int MaxAttempts = 10;
 
+    /// <summary>How long a request for a vote waits for the registration of its node, which begins at the same time.</summary>
+    private static readonly TimeSpan RegistrationTime = TimeSpan.FromSeconds(5);
+
     /// <summary>Interval between calls to a node that is being added.</summary>
     private static readonly TimeSpan ReachPeriod = TimeSpan.FromSeconds(2);
 
@@ -47,6 +51,7 @@ public sealed class MembershipService(
         var leader = EnsureLeader();
         if (!IsVoter(caller.NodeId) && store.View.Nodes.Find(caller.NodeId) is { } node && IsPromoted(node))
         {
+            await EnsureReleaseFitsAsync(caller.NodeId, cancellation);
             try
             {
                 await Reach(caller.NodeId, request.Address, cancellation);
@@ -83,6 +88,19 @@ public sealed class MembershipService(
     {
         EnsureLeader();
         return EnqueueAsync(stopping => TransferAsync(request.Successor, stopping), cancellation);
+    }
+
+    /// <summary>A voter can become the leader without a session, and only its registration tells its release.</summary>
+    private async Task EnsureReleaseFitsAsync(string nodeId, CancellationToken cancellation)
+    {
+        await store.WaitUntilAsync(view => Registered(view) is not null, RegistrationTime, time, cancellation);
+        var node = Registered(store.View) ?? throw new RpcFault(RpcStatus.Unavailable, $"node {nodeId} has not registered yet");
+        if (ClusterLevel.RefusalOf(node.Description) is { } reason)
+        {
+            throw new RpcFault(RpcStatus.InvalidArgument, reason);
+        }
+
+        Node? Registered(StoreView view) => view.Nodes.Find(nodeId) is { } found && ClusterLevel.HasRegistered(found) ? found : null;
     }
 
     private async Task<T> EnqueueAsync<T>(Func<CancellationToken, Task<T>> change, CancellationToken cancellation)

@@ -115,6 +115,7 @@ internal sealed class TableNode : ITaskExecutor, INodeNetworks, IDispatcherClien
         Task.FromResult(
             new NodeDescription
             {
+                Release = ClusterLevel.Current,
                 Hostname = _id,
                 Platform = new Platform { Architecture = "x86_64", Os = "linux" },
                 Resources = new Resources { NanoCpus = 4_000_000_000, MemoryBytes = 8L << 30 },

@@ -7,6 +7,7 @@ using Swarm.Rpc;
 using Swarm.Rpc.Dispatch;
 using Swarm.Security;
 using Swarm.Store;
+using Swarm.Testing;
 
 namespace Swarm.Manager.Tests.Dispatch;
 
@@ -16,7 +17,7 @@ public sealed class SessionTests
     {
         Address = "10.0.0.1:2377",
         HasNetworks = true,
-        Description = new NodeDescription { Hostname = "n1" },
+        Description = Descriptions.Current("n1"),
     };
     private static readonly NodeIdentity Caller = new("n1", NodeRole.Worker, "cluster");
     private static readonly LoopSupervisor Supervisor = new(new(TimeProvider.System), TimeProvider.System, NullLogger.Instance);
@@ -48,6 +49,37 @@ public sealed class SessionTests
     }
 
     [Fact]
+    public async Task Node_before_the_previous_release_is_refused_and_the_level_follows_its_upgrades()
+    {
+        using var end = new CancellationTokenSource();
+        var time = new FakeTimeProvider();
+        var (store, board) = (new MemoryStore(time), new ConditionBoard(time));
+        await store.CommitAsync(new StoreTransaction().Create(new Cluster { Id = "cluster" }).Create(new Node { Id = "n1" }), end.Token);
+        var dispatcher = new Dispatcher(store, time, new Random(1), NullLoggerFactory.Instance);
+        var leading = dispatcher.LeadAsync(new(board, time, NullLogger.Instance), isColdStart: false, end.Token);
+
+        var refusal = await Assert.ThrowsAsync<RpcFault>(() => RegisterAsync(Descriptions.TooOld("web")));
+        Assert.Equal((RpcStatus.InvalidArgument, false), (refusal.Status, refusal.IsCallerRemoved));
+        Assert.Matches("^node web has Swarm 1.3.0, .* 1.4 or newer: install this release on that node", refusal.Message);
+        Assert.Equal("release", Assert.Single(board.Current).Topic);
+        Assert.Equal((NodeState.Unknown, "web"), store.View.Nodes.Select(node => (node.Status.State, node.Description.Hostname)).Single());
+
+        Assert.Equal(Release.V1_4, await RegisterAsync(Descriptions.Previous("web")));
+        Assert.Empty(board.Current);
+        Assert.Equal(Release.V1_5, await RegisterAsync(Descriptions.Current("web")));
+        Assert.Equal(Release.V1_4, await RegisterAsync(Descriptions.Previous("web")));
+
+        await end.CancelAsync();
+        await leading;
+
+        async Task<Release> RegisterAsync(NodeDescription description)
+        {
+            await dispatcher.SessionAsync(Caller, Request with { Description = description }, end.Token).FirstAsync(end.Token);
+            return ClusterLevel.Of(store.View.Nodes).Release;
+        }
+    }
+
+    [Fact]
     public async Task Host_name_is_stored_without_control_characters()
     {
         using var end = new CancellationTokenSource();
@@ -55,7 +87,7 @@ public sealed class SessionTests
         await store.CommitAsync(new StoreTransaction().Create(new Cluster { Id = "cluster" }).Create(new Node { Id = "n1" }), end.Token);
         var dispatcher = new Dispatcher(store, new FakeTimeProvider(), new Random(1), NullLoggerFactory.Instance);
         var leading = dispatcher.LeadAsync(Supervisor, isColdStart: false, end.Token);
-        var request = Request with { Description = new NodeDescription { Hostname = "a\n\e]0;M" } };
+        var request = Request with { Description = Descriptions.Current("a\n\e]0;M") };
         await using (var session = dispatcher.SessionAsync(Caller, request, end.Token).GetAsyncEnumerator(end.Token))
         {
             Assert.True(await session.MoveNextAsync());

@@ -10,6 +10,7 @@ using Swarm.Rpc.Membership;
 using Swarm.Security;
 using Swarm.Security.Certificates;
 using Swarm.Store;
+using Swarm.Testing;
 
 namespace Swarm.Manager.Tests.Membership;
 
@@ -127,7 +128,9 @@ public sealed class JoiningTests : IAsyncLifetime
         var renewed = new TaskCompletionSource<NodeCertificate>(TaskCreationOptions.RunContinuationsAsynchronously);
         credentials.Replaced += certificate => renewed.TrySetResult(certificate);
         var node = _store.View.Nodes.Find(id)!;
-        await CommitAsync(new StoreTransaction().Update(node with { Spec = node.Spec with { Role = role } }));
+        await CommitAsync(
+            new StoreTransaction().Update(node with { Spec = node.Spec with { Role = role }, Description = Descriptions.Current(id) })
+        );
         await WaitUntilAsync(view => view.Nodes.Find(id)!.Role == role);
         renewal.RequireRole(role);
         Assert.Equal(role, (await renewed.Task.WaitAsync(_stop.Token)).Identity.Role);

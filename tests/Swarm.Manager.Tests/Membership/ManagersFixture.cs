@@ -5,6 +5,7 @@ using Swarm.Model;
 using Swarm.Rpc.Clients;
 using Swarm.Security;
 using Swarm.Store;
+using Swarm.Testing;
 
 namespace Swarm.Manager.Tests.Membership;
 
@@ -51,12 +52,13 @@ internal sealed class ManagersFixture : IAsyncDisposable
         new()
         {
             Id = id,
+            Description = Descriptions.Current(id),
             Role = NodeRole.Manager,
             Spec = new NodeSpec { Role = NodeRole.Manager },
             Manager = new ManagerStatus { Address = id + ".example:2377" },
         };
 
-    internal static Node Worker(string id) => new() { Id = id };
+    internal static Node Worker(string id) => new() { Id = id, Description = Descriptions.Current(id) };
 
     internal Node Node(string id) => Store.View.Nodes.Find(id)!;
 

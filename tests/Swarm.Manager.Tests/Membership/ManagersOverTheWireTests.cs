@@ -4,6 +4,7 @@ using Swarm.Rpc.Clients;
 using Swarm.Security;
 using Swarm.Store;
 using Swarm.Store.Consensus.Raft;
+using Swarm.Testing;
 
 namespace Swarm.Manager.Tests.Membership;
 
@@ -97,6 +98,11 @@ public sealed class ManagersOverTheWireTests : IAsyncLifetime
             _deadline.Token
         );
         _managers.Add(manager);
+
+        // No agent runs here to register the node.
+        var node = (await _managers[0].Store.ReadAsync(_deadline.Token)).Nodes.Find(joined.Credentials.Identity.NodeId)!;
+        var registration = new StoreTransaction().Update(node with { Description = Descriptions.Current(node.Id) });
+        Assert.True((await _managers[0].Store.CommitAsync(registration, _deadline.Token)).IsCommitted);
         await manager.JoinAsync(_deadline.Token);
     }
 

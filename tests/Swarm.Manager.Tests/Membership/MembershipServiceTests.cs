@@ -5,6 +5,7 @@ using Swarm.Rpc;
 using Swarm.Rpc.Membership;
 using Swarm.Security;
 using Swarm.Store;
+using Swarm.Testing;
 
 namespace Swarm.Manager.Tests.Membership;
 
@@ -55,6 +56,34 @@ public sealed class MembershipServiceTests
 
         await service.JoinManagerAsync(Caller("m2"), request with { IssuedAt = 10 }, managers.Token);
         Assert.Equal(2, managers.Consensus.Members.Count);
+    }
+
+    [Fact]
+    public async Task Vote_waits_for_the_registration_and_is_refused_to_an_old_release()
+    {
+        await using var managers = Managers("self");
+        await managers.CommitAsync(
+            new StoreTransaction().Create(ManagersFixture.Manager("m2") with { Manager = null, Description = new() })
+        );
+        var service = ServiceWithReach(managers, (_, _, _) => Task.CompletedTask);
+
+        var silent = JoinAsync();
+        await managers.UntilAsync(() => silent.IsCompleted, "the request ends");
+        Assert.Contains("has not registered yet", (await Assert.ThrowsAsync<RpcFault>(() => silent)).Message);
+
+        var old = JoinAsync();
+        await RegisterAsync(Descriptions.TooOld("m2"));
+        Assert.Contains("node m2 has Swarm 1.3.0", (await Assert.ThrowsAsync<RpcFault>(() => old)).Message);
+        Assert.Single(managers.Consensus.Members);
+
+        await RegisterAsync(Descriptions.Previous("m2"));
+        await JoinAsync();
+        Assert.Equal(2, managers.Consensus.Members.Count);
+
+        Task JoinAsync() => service.JoinManagerAsync(Caller("m2"), new() { Address = "h:1" }, managers.Token);
+
+        Task RegisterAsync(NodeDescription description) =>
+            managers.CommitAsync(new StoreTransaction().Update(managers.Node("m2") with { Description = description }));
     }
 
     [Fact]

@@ -74,6 +74,7 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
         Task.FromResult(
             new NodeDescription
             {
+                Release = ClusterLevel.Current,
                 Hostname = Machine.Hostname,
                 Platform = new Platform { Architecture = "x86_64", Os = "linux" },
                 Resources = new Resources { NanoCpus = 4_000_000_000, MemoryBytes = MemoryBytes },

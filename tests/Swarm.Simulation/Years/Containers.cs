@@ -26,6 +26,7 @@ internal sealed class Containers(string hostname) : ITaskExecutor, INodeNetworks
         Task.FromResult(
             new NodeDescription
             {
+                Release = ClusterLevel.Current,
                 Hostname = hostname,
                 Platform = new Platform { Architecture = "x86_64", Os = "linux" },
                 Resources = new Resources { NanoCpus = 4_000_000_000, MemoryBytes = 8L << 30 },

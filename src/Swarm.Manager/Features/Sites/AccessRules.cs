@@ -8,15 +8,15 @@ namespace Swarm.Manager.Features.Sites;
 public static class AccessRules
 {
     /// <param name="current">The spec that is updated, or <c>null</c>.</param>
-    /// <exception cref="ControlException">400: the labels do not fit, the users cannot be read, or a manager is too old.</exception>
+    /// <exception cref="ControlException">400: the labels do not fit, the users cannot be read, or a node is too old.</exception>
     internal static void Check(StoreView view, ServiceSpec spec, ServiceSpec? current)
     {
         var setsNone = WithNone(spec).Except(WithNone(current ?? new())).Any();
-        if (setsNone && view.Nodes.FirstOrDefault(MisreadsNone) is { } manager)
+
+        // A leader of 1.4 would close the site or the ports. This gate is deleted in 1.6.
+        if (setsNone && ClusterLevel.Of(view.Nodes).ObstacleTo(Release.V1_5) is { } obstacle)
         {
-            throw ControlException.Invalid(
-                $"manager {manager.Description.Hostname} is too old for the value {AccessLabels.None}: upgrade it first"
-            );
+            throw ControlException.Invalid($"{obstacle}, which does not know the value {AccessLabels.None}: upgrade or remove it first");
         }
 
         if (!AccessLabels.In(spec).Any())
@@ -80,8 +80,4 @@ public static class AccessRules
 
     private static IEnumerable<string> WithNone(ServiceSpec spec) =>
         AccessLabels.All.Where(label => spec.Annotations.Labels.GetValueOrDefault(label) == AccessLabels.None);
-
-    /// <summary>As the leader, such a manager would close the site or the ports.</summary>
-    private static bool MisreadsNone(Node node) =>
-        node is { Role: NodeRole.Manager, Description: { KnowsNone: false, EngineVersion.Length: > 0 } };
 }

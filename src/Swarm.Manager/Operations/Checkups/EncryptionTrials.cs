@@ -41,9 +41,15 @@ internal sealed class EncryptionTrials(IObjectStore store, INodeWorkClient clien
     /// <returns>What keeps the encryption from beginning, or <c>null</c>.</returns>
     internal async Task<Obstacle?> TryAsync(StoreView view, CancellationToken leading)
     {
-        if (view.Nodes.Select(ObstacleOf).FirstOrDefault(found => found is not null) is { } known)
+        // This gate is deleted in 1.6.
+        if (ClusterLevel.Of(view.Nodes).ObstacleTo(Release.V1_5) is { } older)
         {
-            return known;
+            return new(older, "upgrade that node, or remove it");
+        }
+
+        if (view.Nodes.FirstOrDefault(node => node.Status.State != NodeState.Ready) is { } absent)
+        {
+            return new($"node {absent.Description.Hostname} is not ready", "start that node, or remove it");
         }
 
         var nodes = new NetworkTable
@@ -71,14 +77,6 @@ internal sealed class EncryptionTrials(IObjectStore store, INodeWorkClient clien
     }
 
     private static bool IsDue(StoreView view) => view.Cluster is { EncryptsAll: false } cluster && Encryption.Of(cluster, view).IsWanted;
-
-    private static Obstacle? ObstacleOf(Node node) =>
-        node switch
-        {
-            { Status.State: not NodeState.Ready } => new($"node {node.Description.Hostname} is not ready", "start that node, or remove it"),
-            { Description.TriesEncryption: false } => new($"node {node.Description.Hostname} has an older version", "upgrade that node"),
-            _ => null,
-        };
 
     private async Task<Obstacle?> AskAsync(StoreView view, Node node, NetworkTable nodes, CancellationToken leading)
     {

@@ -34,6 +34,8 @@ internal sealed class ClusterSetup(CliContext cli, IReadOnlyList<Server> servers
             throw new CommandException($"{hidden.Name}: other servers cannot use the address that ssh connects to: use --interface");
         }
 
+        await EnsureReleasesFitAsync(manager, joining.Except(needy), upgrades, cancellation);
+
         // With autolock, a manager that restarts is locked.
         var unlockKey = "";
         if (manager is not null && needy.Intersect(members).Any())
@@ -57,7 +59,7 @@ internal sealed class ClusterSetup(CliContext cli, IReadOnlyList<Server> servers
                 await WaitUntilReadyAsync(manager, server, cancellation);
             }
 
-            await SayAsync(server, $"runs Swarm {Api.Wire.DockerRelease.OwnVersionIn(info.ServerVersion)}");
+            await SayAsync(server, $"runs Swarm {DockerRelease.OwnVersionIn(info.ServerVersion)}");
         }
 
         if (needy.Count > 0)
@@ -85,6 +87,34 @@ internal sealed class ClusterSetup(CliContext cli, IReadOnlyList<Server> servers
 
         await GrowAsync(manager, members, joining, managers, cancellation);
         return manager;
+    }
+
+    /// <param name="newcomers">The servers that will join with the version that they have.</param>
+    private static async Task EnsureReleasesFitAsync(
+        Server? manager,
+        IEnumerable<Server> newcomers,
+        bool upgrades,
+        CancellationToken cancellation
+    )
+    {
+        if (manager is not null)
+        {
+            Refuse(ReleaseCheck.RefusalOfCluster(await OnAsync(manager, engine => engine.NodesAsync(cancellation)), upgrades));
+        }
+
+        foreach (var server in newcomers)
+        {
+            var info = await OnAsync(server, engine => engine.InfoAsync(cancellation));
+            Refuse(ReleaseCheck.RefusalOfNewcomer(server.Name, DockerRelease.OwnVersionIn(info.ServerVersion) ?? ""));
+        }
+
+        static void Refuse(string? reason)
+        {
+            if (reason is not null)
+            {
+                throw new CommandException(reason);
+            }
+        }
     }
 
     private async Task GrowAsync(Server manager, List<Server> members, List<Server> joining, int? managers, CancellationToken cancellation)

@@ -2,6 +2,8 @@ using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Dispatch;
 using Swarm.Manager.Features.Sites;
 using Swarm.Model;
+using Swarm.Store;
+using Swarm.Testing;
 
 namespace Swarm.Manager.Tests.Features.Sites;
 
@@ -81,28 +83,17 @@ public sealed partial class AccessRequestTests
     }
 
     [Fact]
-    public async Task Value_none_waits_for_the_last_manager()
+    public async Task Value_none_waits_for_the_last_node()
     {
-        var description = new NodeDescription
-        {
-            Hostname = "old",
-            EngineVersion = "1.4.0",
-            LimitsAccess = true,
-        };
-        await CreateAsync(
-            new Node
-            {
-                Id = "old",
-                Role = NodeRole.Manager,
-                Description = description,
-            }
-        );
+        await CreateAsync(new Node { Id = "new", Description = Descriptions.Current("new") });
+        await CreateAsync(new Node { Id = "old", Description = Descriptions.Previous("old") });
+        await CreateAsync(new Node { Id = "joining" });
         await TakeAsync(Office);
+        Assert.Contains("node old still has Swarm 1.4.0", (await Assert.ThrowsAsync<ControlException>(() => TakeAsync(Public))).Message);
 
-        Assert.Contains(
-            "manager old is too old for the value none",
-            (await Assert.ThrowsAsync<ControlException>(() => TakeAsync(Public))).Message
-        );
+        await _store.CommitAsync(new StoreTransaction().Delete(_store.View.Nodes.Find("old")!), default);
+        await TakeAsync(Public);
+        Assert.Null(SiteLabels.Find(Shop.Spec)!.Guard);
     }
 
     [Fact]

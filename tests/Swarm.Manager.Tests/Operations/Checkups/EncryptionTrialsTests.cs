@@ -6,6 +6,7 @@ using Swarm.Manager.Tests.Operations.Logs;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Store;
+using Swarm.Testing;
 
 namespace Swarm.Manager.Tests.Operations.Checkups;
 
@@ -38,8 +39,8 @@ public sealed class EncryptionTrialsTests
     public async Task Encryption_waits_for_the_last_node_and_says_for_what()
     {
         var node = NodeAt("b", "203.0.113.7");
-        await StartAsync(node with { Description = node.Description with { TriesEncryption = false } });
-        Assert.Equal("node b has an older version", await TryAsync());
+        await StartAsync(node with { Description = Descriptions.Previous("b") });
+        Assert.Equal("node b still has Swarm 1.4.0", await TryAsync());
 
         await ChangeAsync(stored => stored with { Description = node.Description, Status = node.Status with { State = NodeState.Down } });
         Assert.Equal("node b is not ready", await TryAsync());
@@ -84,7 +85,7 @@ public sealed class EncryptionTrialsTests
         new()
         {
             Id = name,
-            Description = new() { Hostname = name, TriesEncryption = true },
+            Description = Descriptions.Current(name),
             Status = new()
             {
                 State = NodeState.Ready,
