@@ -19,7 +19,6 @@ public static class LinuxError
         QuotaExceeded = 122,
         BrokenPipe = 32,
         NotImplemented = 38,
-        NoChild = 10,
         ConnectionReset = 104;
 
     /// <summary>Returns the error of the last P/Invoke call on this thread. Its HResult is the errno.</summary>

@@ -15,9 +15,6 @@ public sealed class Membership(ClusterAccess cluster)
     /// </summary>
     private static readonly TimeSpan StepLimit = TimeSpan.FromSeconds(20);
 
-    /// <summary>Debian's path of the static busybox. A lab also looks for it in other places.</summary>
-    public const string Busybox = "/bin/busybox";
-
     /// <summary>The image of the workloads' services.</summary>
     private const string Image = "busybox:latest";
 

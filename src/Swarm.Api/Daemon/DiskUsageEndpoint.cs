@@ -15,14 +15,11 @@ public static class DiskUsageEndpoint
 {
     private static readonly string[] Types = ["container", "image", "volume", "build-cache"];
 
-    public static void Map(IEndpointRouteBuilder routes, ContainerEngine engine, ImageStore images) =>
-        Map(routes, engine, images, cache: null, registrySize: () => 0);
-
     public static void Map(
         IEndpointRouteBuilder routes,
         ContainerEngine engine,
         ImageStore images,
-        BuildCache? cache,
+        BuildCache cache,
         Func<long> registrySize
     ) => routes.MapGet("/system/df", context => HandleAsync(context, engine, images, cache, registrySize));
 
@@ -30,7 +27,7 @@ public static class DiskUsageEndpoint
         HttpContext context,
         ContainerEngine engine,
         ImageStore images,
-        BuildCache? cache,
+        BuildCache cache,
         Func<long> registrySize
     )
     {
@@ -56,15 +53,15 @@ public static class DiskUsageEndpoint
     private static DiskUsage Measure(
         ContainerEngine engine,
         ImageStore images,
-        BuildCache? cache,
+        BuildCache cache,
         Func<string, bool> wants,
         ApiVersion version
     )
     {
-        var records = wants("image") || wants("build-cache") ? cache?.List() ?? [] : [];
+        var records = wants("image") || wants("build-cache") ? cache.List() : [];
         return new DiskUsage
         {
-            LayersSize = wants("image") ? cache?.SizeOfImagesBeside(records) ?? images.LayersSize : 0,
+            LayersSize = wants("image") ? cache.SizeOfImagesBeside(records) : 0,
             Images = wants("image") ? Summaries(engine, images, version) : null,
             Containers = wants("container") ? engine.Summaries(_ => true, int.MaxValue, size: true) : null,
             Volumes = wants("volume") ? [.. engine.Volumes.All.Select(engine.VolumeUsers.Measure)] : null,

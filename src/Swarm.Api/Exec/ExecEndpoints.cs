@@ -13,11 +13,8 @@ namespace Swarm.Api.Exec;
 /// <summary>/containers/{id}/exec and /exec.</summary>
 internal static class ExecEndpoints
 {
-    public static void Map(IEndpointRouteBuilder routes, ContainerEngine engine, ExecEngine execs) =>
-        Map(routes, engine, execs, time: null);
-
-    /// <param name="time">Limits the wait for a client to read the response's head. Without it, output follows the head at once.</param>
-    public static void Map(IEndpointRouteBuilder routes, ContainerEngine engine, ExecEngine execs, TimeProvider? time)
+    /// <param name="time">Limits the wait for a client to read the response's head.</param>
+    public static void Map(IEndpointRouteBuilder routes, ContainerEngine engine, ExecEngine execs, TimeProvider time)
     {
         routes.MapPost("/containers/{id}/exec", context => CreateAsync(context, engine, execs));
         routes.MapPost("/exec/{id}/start", context => StartAsync(context, execs, time));
@@ -35,7 +32,7 @@ internal static class ExecEndpoints
         await context.WriteJsonAsync(new ExecCreated(exec.Id), EngineJson.Default.ExecCreated, StatusCodes.Status201Created);
     }
 
-    private static async Task StartAsync(HttpContext context, ExecEngine execs, TimeProvider? time)
+    private static async Task StartAsync(HttpContext context, ExecEngine execs, TimeProvider time)
     {
         var request = await context.ReadJsonAsync(EngineJson.Default.ExecStartRequest) ?? new ExecStartRequest();
         var exec = execs.Get(context.RouteString("id"));

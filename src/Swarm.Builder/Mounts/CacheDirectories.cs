@@ -48,9 +48,6 @@ public sealed class CacheDirectories
     }
 
     /// <summary>Deletes a directory unless a step is using it.</summary>
-    public bool TryRemove(CacheDirectory folder) => TryRemoveKey(folder.Key);
-
-    /// <inheritdoc cref="TryRemove(CacheDirectory)"/>
     internal bool TryRemoveKey(string key) => TryDelete(Path.Combine(_root, key));
 
     /// <summary>Deletes the directory of a mount unless a step is using it.</summary>

@@ -5,9 +5,6 @@ public sealed class FlagValues
 {
     private readonly Dictionary<string, List<string>> _values = [];
 
-    /// <summary>Flags in the order in which they were first given.</summary>
-    public IEnumerable<string> Names => _values.Keys;
-
     public bool Has(string name) => _values.ContainsKey(name);
 
     public void Add(string name, string value)

@@ -112,7 +112,6 @@ internal sealed record SeccompRule(ImmutableArray<string> Names, string Action, 
 internal sealed record SeccompArgument(uint Index, ulong Value, ulong ValueTwo, string Operation)
 {
     public const string Equal = "SCMP_CMP_EQ";
-    public const string NotEqual = "SCMP_CMP_NE";
     public const string Less = "SCMP_CMP_LT";
     public const string Greater = "SCMP_CMP_GT";
     public const string MaskedEqual = "SCMP_CMP_MASKED_EQ";

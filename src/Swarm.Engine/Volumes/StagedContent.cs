@@ -22,8 +22,6 @@ internal sealed class StagedContent(string data)
     /// <summary>Exists if the content is complete. Contains the target subdirectory of the volume.</summary>
     private string Marker => Path.Combine(_folder, "whole");
 
-    public bool Exists => Directory.Exists(_folder);
-
     /// <summary>Copies a directory to the staging area. A failed copy leaves nothing behind.</summary>
     public void Stage(SafeFileHandle source, string subpath, CancellationToken cancellation) =>
         Stage(content => Copy(source, content, cancellation), subpath);

@@ -233,9 +233,6 @@ public sealed partial class VolumeStore
         }
     }
 
-    /// <exception cref="EngineException">404: no such volume.</exception>
-    public VolumeView Inspect(string name) => View(Get(name));
-
     public VolumeView View(VolumeRecord volume) =>
         new()
         {

@@ -30,9 +30,6 @@ public sealed class TarReader(Stream input, TarLimits? limits = null)
 
     /// <summary>Returns whether the file is a non-empty tar archive, compressed or not. Reading it may still pass a limit.</summary>
     /// <param name="file">Read from the beginning and closed.</param>
-    public static bool IsArchive(Stream file) => IsArchive(file, name: "");
-
-    /// <inheritdoc cref="IsArchive(Stream)"/>
     /// <param name="name">Decides if the content cannot be seen, because decompressing it needs too much memory.</param>
     public static bool IsArchive(Stream file, string name)
     {

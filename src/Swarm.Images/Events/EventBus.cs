@@ -6,14 +6,13 @@ using Swarm.Model;
 namespace Swarm.Images.Events;
 
 /// <summary>
-/// Events of this node: a history of the last <see cref="HistorySize"/> events and a stream for each listener. Publishing
+/// Events of this node: a history of the last <see cref="Thresholds.PastEvents"/> events and a stream for each listener. Publishing
 /// never blocks. The stream of a listener that is more than <see cref="ListenerQueue"/> events behind fails, because it
 /// would miss some.
 /// </summary>
 public sealed class EventBus(TimeProvider time)
 {
-    public const int HistorySize = 256,
-        ListenerQueue = 16 * 1024;
+    public const int ListenerQueue = 16 * 1024;
 
     /// <summary>
     /// Maximum total length of all attributes in the history. Container events include labels, which may be megabytes

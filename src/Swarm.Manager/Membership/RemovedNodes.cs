@@ -10,12 +10,6 @@ namespace Swarm.Manager.Membership;
 internal static class RemovedNodes
 {
     /// <summary>
-    /// Maximum number of tracked nodes. Beyond it, those whose certificates expire first are dropped; they still cannot
-    /// renew.
-    /// </summary>
-    public const int Max = 1000;
-
-    /// <summary>
     /// Minimum time for which a certificate counts as valid, since it may have been issued with a longer lifetime than today's.
     /// </summary>
     private static readonly TimeSpan MinRetention = new ClusterSpec().NodeCertExpiry;
@@ -42,6 +36,7 @@ internal static class RemovedNodes
     }
 
     /// <summary>Adds a node. Age drops none, because a former manager has the root's key and renews its own certificate.</summary>
+    /// <remarks>Beyond the limit, those whose certificates expire first are dropped; they still cannot renew.</remarks>
     internal static Cluster Add(Cluster cluster, string nodeId, DateTimeOffset now)
     {
         var retention = cluster.Spec.NodeCertExpiry > MinRetention ? cluster.Spec.NodeCertExpiry : MinRetention;

@@ -44,22 +44,13 @@ public sealed partial class RegistryReplication(
         }
     }
 
-    /// <summary>Copies a blob of this manager to others, until as many managers as configured store it.</summary>
-    /// <returns>Node IDs of all managers that now store it.</returns>
-    /// <exception cref="RpcFault"><see cref="RpcStatus.Unavailable"/>: too few managers could store it.</exception>
-    public static Task<ImmutableArray<string>> CopyAsync(
-        StoreView view,
-        IRegistryPeers peers,
-        string self,
-        string digest,
-        long size,
-        CancellationToken cancellation
-    ) => CopyAsync(view, peers, self, digest, size, ReplicasOf(view, ""), cancellation);
-
     /// <summary>Returns how many managers must have a new blob. What the cluster has made reaches the others afterwards.</summary>
     public static int ReplicasOf(StoreView view, string repository) =>
         view.Cluster?.Registry is { } registry && !OwnRepositories.Contains(repository) ? registry.Replicas : DefaultReplicas;
 
+    /// <summary>Copies a blob of this manager to others, until <paramref name="replicas"/> managers store it.</summary>
+    /// <returns>Node IDs of all managers that now store it.</returns>
+    /// <exception cref="RpcFault"><see cref="RpcStatus.Unavailable"/>: too few managers could store it.</exception>
     public static async Task<ImmutableArray<string>> CopyAsync(
         StoreView view,
         IRegistryPeers peers,

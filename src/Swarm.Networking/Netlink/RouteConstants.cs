@@ -236,7 +236,6 @@ internal static class RouteConstants
     public const byte RouteTableMain = 254,
         RouteTableLocal = 255,
         RouteProtocolStatic = 4,
-        RouteProtocolBoot = 3,
         RouteTypeUnicast = 1;
     public const byte RouteScopeUniverse = 0,
         RouteScopeLink = 253,

@@ -70,10 +70,6 @@ public sealed record SiteCertificate(
     /// Returns the certificate to present for a host: a valid one if possible, and of those the last stored. None from ACME is chosen while
     /// one of the user's own is valid and before its last third.
     /// </summary>
-    public static SiteCertificate? Best(IEnumerable<SiteCertificate> certificates, string host, DateTimeOffset now) =>
-        Best(certificates, host, now, directory: "");
-
-    /// <inheritdoc cref="Best(IEnumerable{SiteCertificate}, string, DateTimeOffset)"/>
     /// <param name="directory">The cluster's CA. Its certificates come before those of other CAs, unless it is one for tests.</param>
     public static SiteCertificate? Best(IEnumerable<SiteCertificate> certificates, string host, DateTimeOffset now, string directory)
     {

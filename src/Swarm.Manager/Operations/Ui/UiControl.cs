@@ -13,10 +13,6 @@ public sealed class UiControl(IObjectStore store)
     private const int MaxNames = 32,
         MaxSpent = 1000;
 
-    /// <inheritdoc cref="EnableAsync(int?, ImmutableArray{string}?, IReadOnlyList{IPAddress}?, CancellationToken)"/>
-    public Task<ClusterUi> EnableAsync(int? port, ImmutableArray<string>? names, CancellationToken cancellation) =>
-        EnableAsync(port, names, addresses: null, cancellation);
-
     /// <summary>Switches the page on, or changes the given settings. Needs no leader if the page is on and nothing is given.</summary>
     /// <exception cref="ControlException">400: a setting is invalid. 501: the managers cannot issue a certificate.</exception>
     public Task<ClusterUi> EnableAsync(
