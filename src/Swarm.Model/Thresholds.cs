@@ -49,6 +49,8 @@ public sealed class Thresholds(long? seed)
     public int PastEvents { get; } = Choose(seed, 256, tiny: 64..96);
     public int EndedExecs { get; } = Choose(seed, 1024, tiny: 16..32);
     public int EndedBuilds { get; } = Choose(seed, 64, tiny: 4..8);
+
+    /// <summary>Completed builds that are kept. The real number is also the most that buildx lists.</summary>
     public int BuildRecords { get; } = Choose(seed, 50, tiny: 2..4);
     public int Revisions { get; } = Choose(seed, 10, tiny: 4..5);
     public int Deployments { get; } = Choose(seed, 20, tiny: 6..8);

@@ -21,9 +21,6 @@ public sealed record StoreCommit(StoreView View, ImmutableArray<StoreChange> Cha
 /// </summary>
 public sealed class StoreWatch : IDisposable
 {
-    /// <summary>Maximum number of commits queued for a reader.</summary>
-    public const int Capacity = 8192;
-
     private readonly Channel<StoreCommit> _commits = Channel.CreateBounded<StoreCommit>(
         new BoundedChannelOptions(Thresholds.Current.WatchQueue) { SingleReader = true }
     );

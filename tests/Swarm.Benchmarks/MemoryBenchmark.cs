@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
-using Swarm.Lab.Processes;
 using LabApi = Swarm.Lab.Lab;
 using Task = System.Threading.Tasks.Task;
 
@@ -121,7 +120,7 @@ internal static class MemoryBenchmark
     private static void Add(Results results, LabApi lab, string when)
     {
         var pid = lab.Record.Node("m1").Daemon!.Pid;
-        results.Add($"memory of a manager {when} (PSS)", [(ProcFs.ProportionalSetSize(pid) ?? 0) / MiB], "MiB");
+        results.Add($"memory of a manager {when} (PSS)", [OneNodeBenchmark.Memory([pid])], "MiB");
         results.Add($"memory of a manager {when} (RSS)", [ResidentSize(pid) / MiB], "MiB");
     }
 

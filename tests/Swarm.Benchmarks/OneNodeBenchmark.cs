@@ -1,6 +1,6 @@
 using System.Diagnostics;
+using System.Globalization;
 using Swarm.Api.Client;
-using Swarm.Lab.Processes;
 using LabApi = Swarm.Lab.Lab;
 
 namespace Swarm.Benchmarks;
@@ -56,7 +56,21 @@ internal static class OneNodeBenchmark
 
     private static List<int> Processes(LabApi lab) => [.. lab.Processes("m1").Select(process => process.Identity.Pid)];
 
-    internal static double Memory(IEnumerable<int> processes) => processes.Sum(pid => ProcFs.ProportionalSetSize(pid) ?? 0) / MiB;
+    internal static double Memory(IEnumerable<int> processes) => processes.Sum(pid => ProportionalSetSize(pid)) / MiB;
+
+    /// <summary>Returns the bytes of private memory plus a share of the shared memory, or zero if the process has exited.</summary>
+    private static long ProportionalSetSize(int pid)
+    {
+        try
+        {
+            var line = File.ReadLines($"/proc/{pid}/smaps_rollup").FirstOrDefault(one => one.StartsWith("Pss:", StringComparison.Ordinal));
+            return line is null ? 0 : long.Parse(line.AsSpan(4).TrimEnd("kB").Trim(), CultureInfo.InvariantCulture) * 1024;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return 0;
+        }
+    }
 
     private static bool IsShim(int pid)
     {

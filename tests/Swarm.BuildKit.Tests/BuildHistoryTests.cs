@@ -6,6 +6,7 @@ using Swarm.BuildKit.Exports;
 using Swarm.BuildKit.History;
 using Swarm.BuildKit.Protocol;
 using Swarm.Images;
+using Swarm.Model;
 
 namespace Swarm.BuildKit.Tests;
 
@@ -16,7 +17,7 @@ public sealed class BuildHistoryTests
     {
         using var folder = new TemporaryFolder();
         var history = Open(folder["history"]);
-        for (var second = 0; second <= BuildHistory.MaxRecords; second++)
+        for (var second = 0; second <= Thresholds.Current.BuildRecords; second++)
         {
             history.Complete(Record($"../{second}", second), new BuildDetails());
         }
@@ -27,7 +28,7 @@ public sealed class BuildHistoryTests
         history.Start(Record("running", 99), new BuildLog());
         Assert.Equal(409, Assert.Throws<EngineException>(() => history.Delete("running")).Status);
 
-        var expected = Enumerable.Range(1, BuildHistory.MaxRecords).Where(second => second != 7).Reverse().ToList();
+        var expected = Enumerable.Range(1, Thresholds.Current.BuildRecords).Where(second => second != 7).Reverse().ToList();
         Assert.Equal(expected.Select(second => $"../{second}"), Open(folder["history"]).List().Select(record => record.Ref));
         Assert.Equal(expected.Count + 1, Directory.GetFiles(folder["history"]).Length);
         Assert.True(File.Exists(folder["history/notes"]));

@@ -60,7 +60,7 @@ public sealed class MultiPlatformTests
         using var fixture = await BuildFixture.OpenAsync();
         var digest = (await fixture.ExportAsync(Named("app")))["containerimage.digest"];
         using var archive = new MemoryStream();
-        fixture.Images.Images.Save(["app"]).WriteTo(archive, default);
+        fixture.Images.Images.Save(["app"], platform: null).WriteTo(archive, default);
 
         using var other = await ImageFixture.OpenAsync();
         await other.Images.LoadAsync(new MemoryStream(archive.ToArray()), default, Foreign);

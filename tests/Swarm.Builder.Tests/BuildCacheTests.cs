@@ -53,7 +53,7 @@ public sealed class BuildCacheTests
         const string dockerfile = "FROM scratch\nCOPY f /f\nCOPY f /g\n";
         var theirs = await there.File("f", "f").BuildAsync(dockerfile, new BuildOptions { Tags = ["theirs"] });
         using var archive = new MemoryStream();
-        there.Images.Images.Save([theirs.Id, theirs.Parent]).WriteTo(archive, default);
+        there.Images.Images.Save([theirs.Id, theirs.Parent], platform: null).WriteTo(archive, default);
         archive.Position = 0;
         await here.Images.Images.LoadAsync(archive, default);
         await here.File("f", "f").BuildAsync(dockerfile);

@@ -186,7 +186,7 @@ public sealed class BuildTests
         const string look = "cd /; find d bin -name '[dfghlt]*' | sort | xargs ls -ld | cut -c1-10,40-";
         var (made, size) = (fixture.Run(image, look), image.Size);
         using var archive = new MemoryStream();
-        fixture.Images.Images.Save([image.Id]).WriteTo(archive, default);
+        fixture.Images.Images.Save([image.Id], platform: null).WriteTo(archive, default);
         fixture.Images.Images.Remove(image.Id, true, true, fixture.Images);
         Assert.Null(fixture.Images.Images.Find(image.Id));
         archive.Position = 0;

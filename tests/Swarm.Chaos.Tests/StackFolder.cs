@@ -11,7 +11,7 @@ internal sealed class StackFolder : IDisposable
 
     public StackFolder(string compose) => Write("compose.yaml", compose);
 
-    public Stack Stack => StackConversion.ConvertWithBuilds(StackReader.Compose(PathOf("compose.yaml")));
+    public Stack Stack => StackConversion.ConvertWithBuilds(StackReader.Merge([PathOf("compose.yaml")]));
 
     public static StackFolder OfExample(string name) =>
         new(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "examples", name, "compose.yaml")));
@@ -27,7 +27,7 @@ internal sealed class StackFolder : IDisposable
         Read($"name: x\nstack: compose.yaml\nworkloads: [{{ {workload} }}]\nfaults: [{{ {fault} }}]\n");
 
     public string Suggest(Dictionary<string, ImageFacts>? images = null, bool canCutPower = true) =>
-        Suggestion.Write(StackReader.Compose(PathOf("compose.yaml")), ["compose.yaml"], "x", images ?? [], canCutPower);
+        Suggestion.Write(StackReader.Merge([PathOf("compose.yaml")]), ["compose.yaml"], "x", images ?? [], canCutPower);
 
     public void Dispose() => _folder.Delete(recursive: true);
 }

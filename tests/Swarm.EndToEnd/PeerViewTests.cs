@@ -87,7 +87,7 @@ public sealed class PeerViewTests(PeerViewTests.Peers peers) : IClassFixture<Pee
     {
         var listener = Listen();
         var (client, _) = await ConnectAsync(way, listener);
-        await WithRulesAsync(peers.Server, ContainerFirewall.Refuse(Port), async _ =>
+        await WithRulesAsync(peers.Server, ContainerFirewall.Refuse(Port, []), async _ =>
         {
             Assert.Equal(SocketError.ConnectionRefused, await ErrorAsync(() => ConnectAsync(way, listener)));
             client.Send([1]);

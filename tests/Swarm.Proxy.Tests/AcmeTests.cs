@@ -187,6 +187,8 @@ public sealed class AcmeTests : IAsyncLifetime
                 {
                     AcmeBinding = new AcmeBinding { KeyId = "ann", Key = text },
                 },
+                floating: null,
+                trusted: null,
                 default
             );
     }
@@ -220,6 +222,8 @@ public sealed class AcmeTests : IAsyncLifetime
             {
                 AcmeBinding = new AcmeBinding { KeyId = "ann", Key = Key },
             },
+            floating: null,
+            trusted: null,
             default
         );
         await UntilAsync(() => Status.Expires is not null, () => Status.Problem);
@@ -227,8 +231,8 @@ public sealed class AcmeTests : IAsyncLifetime
         foreach (var between in (string[])[ca.Directory, ""])
         {
             var old = _store.View.Secrets.Single().Id;
-            await control.UpdateAsync(settings with { AcmeDirectory = between }, default);
-            await control.UpdateAsync(settings with { AcmeEmail = "ops@shop.test" }, default);
+            await control.UpdateAsync(settings with { AcmeDirectory = between }, floating: null, trusted: null, default);
+            await control.UpdateAsync(settings with { AcmeEmail = "ops@shop.test" }, floating: null, trusted: null, default);
             await control.RenewAsync("shop.test", default);
             await UntilReplacedAsync(old);
         }
@@ -303,7 +307,7 @@ public sealed class AcmeTests : IAsyncLifetime
             AcmeEmail = "ann@shop.test",
             AcmeRoots = roots,
         };
-        await new ProxyControl(_store, TimeProvider.System).UpdateAsync(settings, default);
+        await new ProxyControl(_store, TimeProvider.System).UpdateAsync(settings, floating: null, trusted: null, default);
         await _rig.ApplyAsync(SiteCatalog.ConfigurationOf(_store.View));
         var loop = new CertificateLoop(_store, TimeProvider.System, new Random((int)_store.View.Index), NullLogger.Instance);
         _running = Task.WhenAll(FeedAsync(), loop.RunAsync(_stop.Token));

@@ -106,7 +106,7 @@ public sealed class BalancerTests
         await store.CommitAsync(new StoreTransaction().Create(new Cluster { Id = "c" }).Create(site), default);
         var control = new ProxyControl(store, TimeProvider.System);
         await control.UpdateAsync(new ClusterProxy(), null, ["10.0.0.1", "2001:DB8::/32"], default);
-        await control.UpdateAsync(new ClusterProxy(), default);
+        await control.UpdateAsync(new ClusterProxy(), floating: null, trusted: null, default);
         foreach (var invalid in (string[])["10", "lb.test", "10.0.0.0/33", "", null!])
         {
             await Assert.ThrowsAsync<ControlException>(() => control.UpdateAsync(new ClusterProxy(), null, [invalid], default));

@@ -252,10 +252,10 @@ public sealed class CertificatePlanTests
     {
         var control = new ProxyControl(_store, _time);
         await AddAsync(new Cluster { Id = "c" }, ServiceOf(Host), Certificates.SecretOf("real", Host, Start, Ours));
-        await control.UpdateAsync(new ClusterProxy { AcmeDirectory = directory }, default);
+        await control.UpdateAsync(new ClusterProxy { AcmeDirectory = directory }, floating: null, trusted: null, default);
         await AddAsync(Certificates.SecretOf("other", Host, Start, directory));
         Assert.Equal((presented, 0), (Plan.PresentedFor(Host)!.Secret.Id, Plan.Garbage.Count));
-        await control.UpdateAsync(new ClusterProxy(), default);
+        await control.UpdateAsync(new ClusterProxy(), floating: null, trusted: null, default);
         Assert.Equal(("real", Start.AddDays(60)), (Plan.PresentedFor(Host)!.Secret.Id, Plan.DueAt(Host)));
         _time.Advance(TimeSpan.FromDays(90));
         await AddAsync(Certificates.SecretOf("new", Host, _time.GetUtcNow(), Ours));

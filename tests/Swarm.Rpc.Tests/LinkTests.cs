@@ -278,7 +278,7 @@ public sealed class LinkTests : IAsyncLifetime
 
     private async Task<PeerLink> LinkAsync(string address, NodeRole role = NodeRole.Manager, string to = "m1")
     {
-        var tls = PeerTls.Client(_cluster.Node("m2", role).Current, TimeProvider.System);
+        var tls = PeerTls.Client(_cluster.Node("m2", role).Current, TimeProvider.System, isRemoved: _ => false);
         var channel = new PeerChannel(address, tls, TimeProvider.System, RpcLimits.ConnectTimeout, RpcLimits.MaxCallSize);
         return await PeerLink.OpenAsync(channel, new LinkKey(to, address, new PeerSelf("h:1", 0)), _refusals.Add, TimeProvider.System);
     }

@@ -42,10 +42,10 @@ public sealed class PeerAddressBookTests : IAsyncLifetime
     public void Empty_list_does_not_remove_the_known_managers()
     {
         var book = _cluster.Book(("m1", "a:1"));
-        book.Replace([]);
-        book.Replace(default);
+        book.TryFollow(0, []);
+        book.TryFollow(0, default);
         Assert.Equal("a:1", book.Find("m1"));
-        book.Replace([new ManagerAddress { NodeId = "m2", Address = "b:1" }]);
+        book.TryFollow(0, [new ManagerAddress { NodeId = "m2", Address = "b:1" }]);
         Assert.Null(book.Find("m1"));
         Assert.Equal("b:1", book.Find("m2"));
     }
@@ -70,9 +70,10 @@ public sealed class PeerAddressBookTests : IAsyncLifetime
     public void Full_address_book_accepts_no_new_entries_but_still_updates_existing_ones()
     {
         var book = _cluster.Book();
-        book.Replace([
-            .. Enumerable.Range(0, PeerAddressBook.MaxPeers).Select(i => new ManagerAddress { NodeId = $"m{i}", Address = "a:1" }),
-        ]);
+        book.TryFollow(
+            0,
+            [.. Enumerable.Range(0, PeerAddressBook.MaxPeers).Select(i => new ManagerAddress { NodeId = $"m{i}", Address = "a:1" })]
+        );
         book.Set("one-more", "a:1");
         book.Set("m7", "b:1");
         Assert.Equal(PeerAddressBook.MaxPeers, book.Addresses.Count);
@@ -83,14 +84,14 @@ public sealed class PeerAddressBookTests : IAsyncLifetime
     public void Address_reported_by_a_peer_is_kept_until_the_store_has_a_new_one()
     {
         var book = _cluster.Book(("m1", "old:1"), ("m2", "old:2"));
-        book.Replace(Both("old:1", "old:2"));
+        book.TryFollow(0, Both("old:1", "old:2"));
         book.SetReported("m1", "moved:1");
         book.Hint("m1", "stale:1");
         book.Hint("m2", "told:2");
         Assert.Equal(("moved:1", "told:2"), (book.Find("m1"), book.Find("m2")));
-        book.Replace(Both("old:1", "old:2"));
+        book.TryFollow(0, Both("old:1", "old:2"));
         Assert.Equal("moved:1", book.Find("m1"));
-        book.Replace(Both("newest:1", "old:2"));
+        book.TryFollow(0, Both("newest:1", "old:2"));
         Assert.Equal("newest:1", book.Find("m1"));
 
         static System.Collections.Immutable.ImmutableArray<ManagerAddress> Both(string first, string second) =>
@@ -102,7 +103,7 @@ public sealed class PeerAddressBookTests : IAsyncLifetime
     {
         var book = _cluster.Book();
         book.SetReported("m1", "moved:1");
-        book.Replace([new ManagerAddress { NodeId = "m1", Address = "old:1" }]);
+        book.TryFollow(0, [new ManagerAddress { NodeId = "m1", Address = "old:1" }]);
         Assert.Equal("moved:1", book.Find("m1"));
     }
 
@@ -111,7 +112,7 @@ public sealed class PeerAddressBookTests : IAsyncLifetime
     {
         var folder = _cluster.Folder("n");
         var book = new PeerAddressBook(folder);
-        book.Replace(Only("m1", "a:1"));
+        book.TryFollow(0, Only("m1", "a:1"));
         book.SetReported("demoted", "b:1");
         book.Hint("told", "c:1");
         Assert.Equal(("b:1", "c:1"), (book.Find("demoted"), book.Find("told")));
@@ -119,7 +120,7 @@ public sealed class PeerAddressBookTests : IAsyncLifetime
         Assert.Equal("m1", Assert.Single(new PeerAddressBook(folder).Addresses).Key);
         Assert.Equal(["demoted", "told"], book.Unconfirmed.Keys);
 
-        book.Replace([.. Only("m1", "a:1"), .. Only("told", "c:1")]);
+        book.TryFollow(0, [.. Only("m1", "a:1"), .. Only("told", "c:1")]);
         Assert.Equal(["m1", "told"], book.Addresses.Keys);
         Assert.Empty(book.Unconfirmed);
     }

@@ -43,7 +43,7 @@ public sealed class UnfinishedCallTests : IAsyncDisposable
     public async Task Truncated_frame_ends_its_link_with_the_reason()
     {
         var address = await _cluster.ServeAsync(_cluster.Node("m1", NodeRole.Manager), new RecordingServices().Offered);
-        var tls = PeerTls.Client(_cluster.Node("m2", NodeRole.Manager).Current, TimeProvider.System);
+        var tls = PeerTls.Client(_cluster.Node("m2", NodeRole.Manager).Current, TimeProvider.System, isRemoved: _ => false);
         using var channel = new PeerChannel(address, tls, TimeProvider.System, RpcLimits.CallTimeout, RpcLimits.MaxCallSize).Channel;
         using var link = channel.CreateCallInvoker().AsyncDuplexStreamingCall(RpcMethods.ConsensusLink, null, new(HeadersFor(address)));
         Assert.True(await link.ResponseStream.MoveNext(_cluster.Token));
@@ -73,7 +73,7 @@ public sealed class UnfinishedCallTests : IAsyncDisposable
         });
         await server.StartAsync();
         var address = new Uri(server.Urls.Single()).Authority;
-        var tls = PeerTls.Client(_cluster.Node("m2", NodeRole.Manager).Current, TimeProvider.System);
+        var tls = PeerTls.Client(_cluster.Node("m2", NodeRole.Manager).Current, TimeProvider.System, isRemoved: _ => false);
         var channel = new PeerChannel(address, tls, TimeProvider.System, RpcLimits.CallTimeout, RpcLimits.MaxCallSize);
 
         var link = await PeerLink.OpenAsync(channel, new("m1", address, new PeerSelf("h:1", 0)), ended.SetResult, TimeProvider.System);

@@ -33,7 +33,7 @@ public sealed class PeerTlsTests : IDisposable
     public async Task Nodes_of_the_same_cluster_authenticate_each_other()
     {
         var (manager, worker) = (Node("m", NodeRole.Manager), Node("w", NodeRole.Worker));
-        var seen = await HandshakeAsync(PeerTls.Server(manager, _time), PeerTls.Client(worker, _time));
+        var seen = await HandshakeAsync(PeerTls.Server(manager, _time), AnyManager(worker, _time));
         Assert.Equal(worker.Identity, seen);
     }
 
@@ -45,26 +45,26 @@ public sealed class PeerTlsTests : IDisposable
     public Task A_client_certified_by_another_root_fails_the_handshake() =>
         AssertRejectedAsync(
             PeerTls.Server(Node("m", NodeRole.Manager), _time),
-            PeerTls.Client(Node("w", NodeRole.Worker, _foreignRoot), _time)
+            AnyManager(Node("w", NodeRole.Worker, _foreignRoot), _time)
         );
 
     [Fact]
     public Task A_manager_certified_by_another_root_is_not_trusted() =>
         AssertRejectedAsync(
             PeerTls.Server(Node("m", NodeRole.Manager, _foreignRoot), _time),
-            PeerTls.Client(Node("w", NodeRole.Worker), _time)
+            AnyManager(Node("w", NodeRole.Worker), _time)
         );
 
     [Fact]
     public Task A_client_of_another_cluster_fails_the_handshake() =>
         AssertRejectedAsync(
             PeerTls.Server(Node("m", NodeRole.Manager), _time),
-            PeerTls.Client(Node("m2", NodeRole.Manager, cluster: "c2"), _time)
+            AnyManager(Node("m2", NodeRole.Manager, cluster: "c2"), _time)
         );
 
     [Fact]
     public Task A_worker_cannot_impersonate_a_manager() =>
-        AssertRejectedAsync(PeerTls.Server(Node("w1", NodeRole.Worker), _time), PeerTls.Client(Node("w2", NodeRole.Worker), _time));
+        AssertRejectedAsync(PeerTls.Server(Node("w1", NodeRole.Worker), _time), AnyManager(Node("w2", NodeRole.Worker), _time));
 
     [Fact]
     public Task A_worker_cannot_impersonate_a_manager_to_a_joining_machine() =>
@@ -75,8 +75,8 @@ public sealed class PeerTlsTests : IDisposable
     {
         var (old, current) = (Node("w", NodeRole.Manager), Node("m", NodeRole.Manager, lifetime: TimeSpan.FromDays(2)));
         _time.Advance(TimeSpan.FromHours(25));
-        Assert.Equal("w", (await HandshakeAsync(PeerTls.Server(current, _time), PeerTls.Client(old, _time)))!.NodeId);
-        await AssertRejectedAsync(PeerTls.Server(old, _time), PeerTls.Client(current, _time));
+        Assert.Equal("w", (await HandshakeAsync(PeerTls.Server(current, _time), AnyManager(old, _time)))!.NodeId);
+        await AssertRejectedAsync(PeerTls.Server(old, _time), AnyManager(current, _time));
     }
 
     /// <summary>Connections reuse their TLS options while the peers renew their certificates.</summary>
@@ -87,12 +87,12 @@ public sealed class PeerTlsTests : IDisposable
             Node("w", NodeRole.Worker, lifetime: TimeSpan.FromDays(90)),
             Node("m", NodeRole.Manager, lifetime: TimeSpan.FromDays(90))
         );
-        var (clientOptions, serverOptions) = (PeerTls.Client(worker, _time), PeerTls.Server(manager, _time));
+        var (clientOptions, serverOptions) = (AnyManager(worker, _time), PeerTls.Server(manager, _time));
         _time.Advance(TimeSpan.FromDays(50));
         Assert.Equal("w", (await HandshakeAsync(PeerTls.Server(Node("m", NodeRole.Manager), _time), clientOptions))!.NodeId);
-        Assert.Equal("w", (await HandshakeAsync(serverOptions, PeerTls.Client(Node("w", NodeRole.Worker), _time)))!.NodeId);
+        Assert.Equal("w", (await HandshakeAsync(serverOptions, AnyManager(Node("w", NodeRole.Worker), _time)))!.NodeId);
         _time.Advance(TimeSpan.FromDays(50));
-        await AssertRejectedAsync(serverOptions, PeerTls.Client(Node("w", NodeRole.Worker), _time));
+        await AssertRejectedAsync(serverOptions, AnyManager(Node("w", NodeRole.Worker), _time));
     }
 
     [Fact]
@@ -100,7 +100,7 @@ public sealed class PeerTlsTests : IDisposable
     {
         var booting = new FakeTimeProvider(DateTimeOffset.UnixEpoch);
         var (manager, worker) = (Node("m", NodeRole.Manager), Node("w", NodeRole.Worker));
-        Assert.Equal("w", (await HandshakeAsync(PeerTls.Server(manager, _time), PeerTls.Client(worker, booting)))!.NodeId);
+        Assert.Equal("w", (await HandshakeAsync(PeerTls.Server(manager, _time), AnyManager(worker, booting)))!.NodeId);
         Assert.Equal("m", (await HandshakeAsync(PeerTls.Server(worker, booting), PeerTls.ClientOf("w", manager, _time)))!.NodeId);
     }
 
@@ -108,7 +108,7 @@ public sealed class PeerTlsTests : IDisposable
     public async Task A_node_whose_clock_is_ahead_reports_it_and_recovers_once_the_clock_is_correct()
     {
         var ahead = new FakeTimeProvider(_time.GetUtcNow().AddYears(1));
-        var (manager, client) = (Node("m", NodeRole.Manager), PeerTls.Client(Node("w", NodeRole.Worker), ahead));
+        var (manager, client) = (Node("m", NodeRole.Manager), AnyManager(Node("w", NodeRole.Worker), ahead));
         var refusal = await Assert.ThrowsAnyAsync<AuthenticationException>(() => HandshakeAsync(PeerTls.Server(manager, _time), client));
         Assert.Equal(
             "certificate of node m expired at 2030-01-02 00:00:00Z (current time on this node: 2031-01-01 00:00:00Z)",
@@ -140,7 +140,7 @@ public sealed class PeerTlsTests : IDisposable
     {
         using var next = RootCertificate.Create(_time);
         var (server, client) = (Rotating(serverOf, serverTrusts, "m"), Rotating(clientOf, clientTrusts, "w"));
-        var handshake = HandshakeAsync(PeerTls.Server(server, _time), PeerTls.Client(client, _time));
+        var handshake = HandshakeAsync(PeerTls.Server(server, _time), AnyManager(client, _time));
         if (accepted)
         {
             Assert.Equal(client.Identity, await handshake);
@@ -177,7 +177,7 @@ public sealed class PeerTlsTests : IDisposable
 #pragma warning restore SYSLIB0039
     public async Task Only_TLS_1_2_and_later_are_supported(SslProtocols protocol, bool supported)
     {
-        var (server, client) = (PeerTls.Server(Node("m", NodeRole.Manager), _time), PeerTls.Client(Node("w", NodeRole.Worker), _time));
+        var (server, client) = (PeerTls.Server(Node("m", NodeRole.Manager), _time), AnyManager(Node("w", NodeRole.Worker), _time));
         // This machine's OpenSSL may reject older protocols by itself, so check the requested protocols as well.
         Assert.Equal(supported, server.EnabledSslProtocols.HasFlag(protocol));
         Assert.Equal(supported, client.EnabledSslProtocols.HasFlag(protocol));
@@ -193,6 +193,9 @@ public sealed class PeerTlsTests : IDisposable
             await Assert.ThrowsAnyAsync<Exception>(() => handshake);
         }
     }
+
+    private static SslClientAuthenticationOptions AnyManager(NodeCertificate own, TimeProvider time) =>
+        PeerTls.Client(own, time, isRemoved: _ => false);
 
     private NodeCertificate Node(string id, NodeRole role, RootCertificate? root = null, string cluster = "c1", TimeSpan? lifetime = null)
     {

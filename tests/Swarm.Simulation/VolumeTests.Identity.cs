@@ -58,7 +58,7 @@ public sealed partial class VolumeTests
     {
         var home = Run(Db);
         Lose(home);
-        Ask(() => _world.Volumes.ReplaceAsync("data", "", null, default));
+        Ask(() => _world.Volumes.ReplaceAsync("data", "", null, how: new(), default));
         _world.Call(home.Start);
         Settle();
 

@@ -18,7 +18,7 @@ public sealed partial class VolumeTests
 
         Waits("several copies could be its data");
         Waits("node1 (0 kB, last written 1970-01-01 00:00:03Z), node2 (0 kB, last written 1970-01-01 00:00:07Z)");
-        Ask(() => _world.Volumes.AdoptAsync("data", "node1", default));
+        Ask(() => _world.Volumes.AdoptAsync("data", "node1", copyId: "", default));
         Assert.Same(_world.Machines[1], Run(Db));
     }
 

@@ -91,7 +91,7 @@ public sealed partial class VolumeTests
         var other = FailOver("db", home);
 
         Assert.Contains(Conditions(), one => one.Message.Contains($"uses the one on node {other.Id}, and there is another on {home.Id}"));
-        Ask(() => _world.Volumes.AdoptAsync("data", home.Id, default));
+        Ask(() => _world.Volumes.AdoptAsync("data", home.Id, copyId: "", default));
         Assert.Same(home, Run(Db));
         Assert.Equal([(home.Id, "current"), (other.Id, "aside")], VolumeStatus.Of(View).Select(one => (one.Node, one.State)));
     }
@@ -236,7 +236,7 @@ public sealed partial class VolumeTests
         Run(Db);
         _world.Checks.Volumes.AreEnforced = false;
 
-        Ask(() => _world.Volumes.AdoptAsync("data", home.Id, default));
+        Ask(() => _world.Volumes.AdoptAsync("data", home.Id, copyId: "", default));
         old.Data = (old.Data.Id, 7);
 
         Assert.Same(home, Run(Db));
@@ -276,13 +276,13 @@ public sealed partial class VolumeTests
         var home = Run(Db);
         Assert.Contains(
             "is not lost",
-            Assert.Throws<ControlException>(() => Ask(() => _world.Volumes.ReplaceAsync("data", "", null, default))).Message
+            Assert.Throws<ControlException>(() => Ask(() => _world.Volumes.ReplaceAsync("data", "", null, how: new(), default))).Message
         );
         _world.Call(() => home.PowerCut(losesUnsynced: true));
         Until(() => View.Nodes.Find(home.Id)!.Status.State == NodeState.Down);
 
         _world.Checks.Volumes.Acknowledged["data"] = 42;
-        Ask(() => _world.Volumes.ReplaceAsync("data", "", new MemoryStream(new byte[42]), default));
+        Ask(() => _world.Volumes.ReplaceAsync("data", "", new MemoryStream(new byte[42]), how: new(), default));
         Until(() => Active("db") is [{ Status.State: TaskState.Running } task] && task.NodeId != home.Id);
         _world.Call(home.Start);
         Settle();

@@ -11,7 +11,7 @@ public sealed class StoreFeedTests
     public async Task Reader_that_falls_behind_gets_the_difference_and_continues()
     {
         using var feed = new StoreFeed(_store);
-        for (var i = 0; i < StoreWatch.Capacity; i++)
+        for (var i = 0; i < Thresholds.Current.WatchQueue; i++)
         {
             await CommitAsync(new StoreTransaction().Create(new Node { Id = $"n{i}" }));
         }
@@ -29,7 +29,7 @@ public sealed class StoreFeedTests
 
         await CommitAsync(new StoreTransaction().Delete(Node("added")));
         feed.Read(commits.Add, gaps.Add);
-        Assert.Equal((StoreWatch.Capacity + 1, 1), (commits.Count, gaps.Count));
+        Assert.Equal((Thresholds.Current.WatchQueue + 1, 1), (commits.Count, gaps.Count));
     }
 
     [Fact]

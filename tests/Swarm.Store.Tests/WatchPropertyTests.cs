@@ -170,7 +170,7 @@ public sealed class WatchPropertyTests
 
     private static void Flood(ObjectTables tables)
     {
-        for (var i = 0; i <= StoreWatch.Capacity; i++)
+        for (var i = 0; i <= Thresholds.Current.WatchQueue; i++)
         {
             Write(tables, i % 10, 2);
         }

@@ -80,7 +80,7 @@ public sealed class WatchTests
     public async Task A_reader_that_falls_behind_gets_an_exception_and_must_start_over()
     {
         using var watch = _store.Watch();
-        for (var i = 0; i <= StoreWatch.Capacity; i++)
+        for (var i = 0; i <= Thresholds.Current.WatchQueue; i++)
         {
             await CreateAsync($"n{i}");
         }
@@ -91,7 +91,7 @@ public sealed class WatchTests
             read++;
         }
 
-        Assert.Equal(StoreWatch.Capacity, read);
+        Assert.Equal(Thresholds.Current.WatchQueue, read);
         Assert.True(watch.IsAtGap);
     }
 

@@ -9,20 +9,18 @@ namespace Swarm.Chaos.Scenarios;
 /// <summary>Writes faults as lines of a scenario, so that a timeline can be repeated by a file.</summary>
 public static class FaultWriter
 {
-    /// <summary>Returns a copy of a scenario file that has other faults. Its comments are lost.</summary>
-    public static string Replace(TextReader scenario, string name, IEnumerable<FaultSpec> faults) =>
-        Replace(scenario, faults, [("name", name)]);
-
     /// <summary>Returns a copy of a scenario file that has the name, the seed, the timing and the faults of a variation.</summary>
-    public static string Replace(TextReader scenario, Scenario varied) =>
-        Replace(
-            scenario,
-            varied.Faults,
-            [("name", varied.Name), ("seed", $"{varied.Seed}"), ("duration", Time(varied.Duration)), ("at-once", $"{varied.AtOnce}")]
-        );
-
-    private static string Replace(TextReader scenario, IEnumerable<FaultSpec> faults, IEnumerable<(string Key, string Value)> settings)
+    /// <remarks>The file's comments are lost.</remarks>
+    public static string Replace(TextReader scenario, Scenario varied)
     {
+        var faults = varied.Faults;
+        (string Key, string Value)[] settings =
+        [
+            ("name", varied.Name),
+            ("seed", $"{varied.Seed}"),
+            ("duration", Time(varied.Duration)),
+            ("at-once", $"{varied.AtOnce}"),
+        ];
         var stream = new YamlStream();
         stream.Load(scenario);
         var document = stream.Documents.First(document => document.RootNode is YamlMappingNode);

@@ -61,10 +61,6 @@ public static class StackReader
 
     internal static CallReader Calls(Stack content, string folder) => new([.. content.Services.Select(service => service.Key)], folder);
 
-    /// <summary>Loads a compose file as a lab can run it.</summary>
-    /// <exception cref="ComposeException">The file is invalid or does not exist.</exception>
-    public static ComposeProject Compose(string file) => Merge([file]);
-
     /// <summary>Loads compose files, of which each overrides those before it.</summary>
     /// <exception cref="ComposeException">A file is invalid or does not exist.</exception>
     public static ComposeProject Merge(IReadOnlyList<string> files) =>

@@ -15,8 +15,6 @@ internal sealed class Filters
 
     private Filters() { }
 
-    public bool IsEmpty => _values.Count == 0;
-
     /// <exception cref="EngineException">400: the parameter has neither of Docker's JSON formats, or a key is not in
     /// <paramref name="allowed"/>.</exception>
     public static Filters Read(HttpContext context, params ReadOnlySpan<string> allowed)

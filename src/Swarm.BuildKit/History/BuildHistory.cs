@@ -13,9 +13,6 @@ namespace Swarm.BuildKit.History;
 /// </summary>
 internal sealed partial class BuildHistory
 {
-    /// <summary>Number of completed builds that are kept. This is also the most that buildx lists.</summary>
-    public const int MaxRecords = 50;
-
     private readonly Lock _gate = new();
     private readonly HistoryFiles _files;
     private readonly ILogger _logger;

@@ -23,10 +23,7 @@ internal static class ContainerNetworks
     /// without it.
     /// </summary>
     /// <exception cref="EngineException">400: a setting is invalid.</exception>
-    public static NetworkingConfig Of(ContainerCreateRequest request, HostConfig host, IContainerNetwork network) =>
-        Of(request, host, network.Find);
-
-    /// <summary>Does the same, but asks the cluster before it takes a word such as "db" for the prefix of an id.</summary>
+    /// <remarks>Asks the cluster before it takes a word such as "db" for the prefix of an id.</remarks>
     internal static async Task<NetworkingConfig> OfAsync(
         ContainerCreateRequest request,
         HostConfig host,

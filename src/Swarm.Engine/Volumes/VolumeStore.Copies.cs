@@ -66,11 +66,11 @@ public sealed partial class VolumeStore
 
     /// <summary>Makes a whole copy the live one of its volume, and sets the previous one aside. Idempotent.</summary>
     /// <param name="ensureIdle">Throws if a container runs with the named volume. Called while the creation of volumes is blocked.</param>
-    /// <exception cref="EngineException">404: there is no such copy. 409: the previous one is in use, or unknown.</exception>
-    public void Install(string copyId, Action<string> ensureIdle) => Install(copyId, data: null, ensureIdle);
-
     /// <param name="data">The identity that the copy gets, unless it is live with a later one.</param>
-    /// <exception cref="EngineException">412: the copy has had this generation already, and was set aside since.</exception>
+    /// <exception cref="EngineException">
+    /// 404: there is no such copy. 409: the previous one is in use, or unknown. 412: the copy has had this generation already, and was set
+    /// aside since.
+    /// </exception>
     public void Install(string copyId, (string Id, long Generation)? data, Action<string> ensureIdle)
     {
         Settle(copyId);
@@ -101,9 +101,7 @@ public sealed partial class VolumeStore
     }
 
     /// <summary>Takes its name from a live copy, and keeps its files. Idempotent.</summary>
-    /// <inheritdoc cref="Install" path="/param"/>
-    public void SetAside(string copyId, Action<string> ensureIdle) => SetAside(copyId, known: null, ensureIdle);
-
+    /// <param name="ensureIdle">Throws if a container runs with the named volume. Called while the creation of volumes is blocked.</param>
     /// <inheritdoc cref="RefuseLateCall"/>
     public void SetAside(string copyId, long? known, Action<string> ensureIdle)
     {

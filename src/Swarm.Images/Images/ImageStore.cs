@@ -133,10 +133,6 @@ public sealed partial class ImageStore : IImageStore
         return [.. state.Images.Values.Select(image => image.ToImage(state, Layers)).OrderByDescending(image => image.Created)];
     }
 
-    /// <summary>Bytes of all layers, each counted once, and of the files that <see cref="PruneLeftovers"/> would delete.</summary>
-    public long LayersSize =>
-        State.Images.Values.SelectMany(image => image.Chain).Distinct().Sum(id => Layers.Find(id)?.Size ?? 0) + LeftoversSize;
-
     /// <summary>Returns the bytes of an image's layers that it shares with other images.</summary>
     public long SharedSize(string imageId)
     {
@@ -233,9 +229,7 @@ public sealed partial class ImageStore : IImageStore
 
     /// <summary>Prepares a `docker save`. Resolves the names now, so that errors are reported before any output.</summary>
     /// <exception cref="EngineException">404: an image does not exist.</exception>
-    public ImageSaver Save(IEnumerable<string> names) => new(this, names, platform: null);
-
-    /// <summary>Prepares an archive in which each index is replaced by its image for a platform.</summary>
+    /// <param name="platform">If set, each index in the archive is replaced by its image for this platform.</param>
     public ImageSaver Save(IEnumerable<string> names, ImagePlatform? platform) => new(this, names, platform);
 
     /// <summary>Returns the history of an image, newest entry first.</summary>

@@ -66,8 +66,6 @@ public sealed class ContainerFirewall : IDisposable
     }
 
     /// <summary>Answers every packet to a port with a reset.</summary>
-    public static string Refuse(int port) => Refuse(port, []);
-
     /// <param name="port">Zero for all at which the container is called from outside.</param>
     /// <param name="callers">Their addresses. Empty for all.</param>
     public static string Refuse(int port, IReadOnlyList<string> callers)

@@ -69,21 +69,6 @@ public static class ProcFs
             : [];
 
     /// <summary>
-    /// Returns the proportional set size in bytes: private memory plus a share of the shared memory. Returns null if
-    /// the process has exited.
-    /// </summary>
-    public static long? ProportionalSetSize(int pid)
-    {
-        if (ReadText($"/proc/{pid}/smaps_rollup") is not { } text)
-        {
-            return null;
-        }
-
-        var line = text.Split('\n').FirstOrDefault(l => l.StartsWith("Pss:", StringComparison.Ordinal));
-        return line is null ? null : long.Parse(line.AsSpan(4).TrimEnd("kB").Trim(), CultureInfo.InvariantCulture) * 1024;
-    }
-
-    /// <summary>
     /// Returns whether a process is the first one of a container and handles a signal. The kernel does not deliver a signal that
     /// such a process does not handle (pid_namespaces(7)).
     /// </summary>

@@ -177,14 +177,10 @@ public sealed class ServiceControl(IObjectStore store, IdSource ids, TimeProvide
     /// update configuration. If moves can make room for a task that waits for its only node, it makes those instead.
     /// </summary>
     /// <param name="budget">Maximum number of tasks to move, from 1 to <see cref="MaxMoves"/>.</param>
+    /// <param name="withVolumes">Whether tasks that have volumes to themselves move too. Their data moves with them.</param>
     /// <exception cref="ControlException">
     /// The service is not replicated or is being updated, no room can be made for its task, or the budget is out of range.
     /// </exception>
-    public Task<IReadOnlyList<TaskMove>> RebalanceAsync(string idOrName, int budget, bool dryRun, CancellationToken cancellation) =>
-        RebalanceAsync(idOrName, budget, dryRun, withVolumes: false, cancellation);
-
-    /// <inheritdoc cref="RebalanceAsync(string, int, bool, CancellationToken)"/>
-    /// <param name="withVolumes">Whether tasks that have volumes to themselves move too. Their data moves with them.</param>
     public Task<IReadOnlyList<TaskMove>> RebalanceAsync(
         string idOrName,
         int budget,

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Swarm.Model;
@@ -74,17 +73,6 @@ public sealed partial class RouteSocket
     /// <summary>Lists the main table's routes of both families.</summary>
     public IReadOnlyList<Route> Routes() =>
         _netlink.Dump(() => new NetlinkRequest(GetRoute, FlagDump, RouteHeaderBytes), "list routes", ParseRoute);
-
-    /// <summary>Adds a permanent neighbour entry (ip-neighbour(8), arp(7)).</summary>
-    public void AddNeighbour(string link, IPAddress address, PhysicalAddress mac)
-    {
-        var request = new NetlinkRequest(NewNeighbour, FlagAck | FlagCreate | FlagReplace, NeighbourHeaderBytes);
-        request.Fixed[0] = Family(address);
-        MemoryMarshal.Write(request.Fixed[4..], IndexOf(link));
-        MemoryMarshal.Write(request.Fixed[8..], NeighbourPermanent);
-        request.Add(NeighbourDestination, address.GetAddressBytes()).Add(NeighbourLinkAddress, mac.GetAddressBytes());
-        _netlink.Change(request, $"add neighbour {address} at {mac} to link {link}");
-    }
 
     private static NetlinkRequest AddressRequest(ushort type, ushort flags, int linkIndex, IPAddress address, int prefixLength)
     {

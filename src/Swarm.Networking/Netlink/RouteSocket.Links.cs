@@ -108,22 +108,11 @@ public sealed partial class RouteSocket
     public void SetAlias(string name, string alias) =>
         SetLink(name, $"set alias of link {name}", request => request.Add(LinkAlias, Encoding.UTF8.GetBytes(alias)));
 
-    public void SetMac(string name, PhysicalAddress mac) =>
-        SetLink(name, $"set address {mac} of link {name}", request => request.Add(LinkHardwareAddress, mac.GetAddressBytes()));
-
     /// <summary>Renames a link. Kernels before 6.2 require it to be down.</summary>
     public void Rename(string name, string newName)
     {
         var index = IndexOf(name);
         _netlink.Change(LinkRequest(NewLink, FlagAck, index).Add(LinkName, Checked(newName)), $"rename link {name} to {newName}");
-    }
-
-    public void MoveTo(string name, NetworkNamespace ns)
-    {
-        SetLink(name, $"move link {name} to namespace {ns.Path}", request =>
-            request.Add(LinkNamespaceFd, (int)ns.Handle.DangerousGetHandle())
-        );
-        GC.KeepAlive(ns);
     }
 
     /// <summary>

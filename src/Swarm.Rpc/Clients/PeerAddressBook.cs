@@ -8,7 +8,7 @@ namespace Swarm.Rpc.Clients;
 
 /// <summary>
 /// A durable address book of the managers by node id, so that a node knows them after a restart. Only the leader
-/// decides who is a manager: <see cref="TryFollow"/>, <see cref="Replace"/>, <see cref="Set"/>, <see cref="Remove"/>.
+/// decides who is a manager: <see cref="TryFollow"/>, <see cref="Set"/>, <see cref="Remove"/>.
 /// Information from other nodes only corrects addresses and adds candidates to contact, because a demoted node may
 /// still have its old certificate.
 /// </summary>
@@ -157,14 +157,7 @@ public sealed class PeerAddressBook
     }
 
     /// <summary>
-    /// Replaces the managers by the leader's list. An empty list changes nothing, since the last known managers are
-    /// better than none.
-    /// </summary>
-    /// <exception cref="IOException">The change could not be stored and only lasts until the next restart.</exception>
-    public void Replace(ImmutableArray<ManagerAddress> managers) => Replace(managers, history => history);
-
-    /// <summary>
-    /// Replaces the managers by the list of the leader at <paramref name="address"/>, with which a session begins.
+    /// Replaces the managers by the list of the leader with which a session begins.
     /// Returns false, without changes, if it leads the cluster in its state before a recovery that this node has
     /// followed.
     /// </summary>
@@ -194,6 +187,7 @@ public sealed class PeerAddressBook
         }
     }
 
+    /// <summary>An empty list keeps the managers, since the last known ones are better than none.</summary>
     private void Replace(ImmutableArray<ManagerAddress> managers, Func<PeerAddresses, PeerAddresses> change)
     {
         lock (_writing)

@@ -47,9 +47,6 @@ public static class PeerTls
                     : certificate is null && errors == SslPolicyErrors.RemoteCertificateNotAvailable,
         };
 
-    /// <summary>Returns the client options for calling any manager of this node's cluster.</summary>
-    public static SslClientAuthenticationOptions Client(NodeCertificate own, TimeProvider time) => Client(own, time, static _ => false);
-
     /// <summary>Returns the client options for calling any manager of this node's cluster that was not removed from it.</summary>
     public static SslClientAuthenticationOptions Client(NodeCertificate own, TimeProvider time, Func<string, bool> isRemoved) =>
         Client(own, Accept(own.Trust, time, peer =>

@@ -81,7 +81,7 @@ public sealed class FiltersTests
     }
 
     [Fact]
-    public void Null_is_no_filter() => Assert.True(Filters.Parse("null").IsEmpty);
+    public void Null_is_no_filter() => Assert.True(Filters.Parse("null").Exact("name", "anything"));
 
     [Theory]
     [InlineData("app:[0-9]*", "app:1.2", true)]

@@ -132,7 +132,7 @@ public sealed class ScenarioReaderTests
     public void Copy_with_other_faults_keeps_the_story()
     {
         var text = Good.Replace("All at once.", "Wait...", StringComparison.Ordinal) + "\n---\n";
-        Assert.Equal("Wait...", Read(FaultWriter.Replace(new StringReader(text), "storm", Read(text).Faults)).Story);
+        Assert.Equal("Wait...", Read(FaultWriter.Replace(new StringReader(text), Read(text))).Story);
     }
 
     [Fact]

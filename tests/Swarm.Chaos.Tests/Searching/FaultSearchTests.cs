@@ -58,7 +58,7 @@ public sealed class FaultSearchTests : IDisposable
             Assert.Equal(varied.Faults, Variation.Draw(scenario, seed).Faults);
             if (varied.Faults.Count > 0)
             {
-                Assert.Equal(varied.Faults, Read(FaultWriter.Replace(new StringReader(Suggest()), "found", varied.Faults)).Faults);
+                Assert.Equal(varied.Faults, Read(FaultWriter.Replace(new StringReader(Suggest()), varied)).Faults);
             }
         }
     }
@@ -77,8 +77,9 @@ public sealed class FaultSearchTests : IDisposable
     public void Written_fault_is_read_as_the_same(string line)
     {
         var before = Suggest().Split("cycles:")[0];
-        var fault = Assert.Single(Read($"{before}faults: [{{ {line} }}]\n").Faults);
-        Assert.Equal(fault, Assert.Single(Read(FaultWriter.Replace(new StringReader(before), "found", [fault])).Faults));
+        var scenario = Read($"{before}faults: [{{ {line} }}]\n");
+        var fault = Assert.Single(scenario.Faults);
+        Assert.Equal(fault, Assert.Single(Read(FaultWriter.Replace(new StringReader(before), scenario)).Faults));
     }
 
     [Fact]
@@ -127,7 +128,7 @@ public sealed class FaultSearchTests : IDisposable
     }
 
     private string Suggest() =>
-        Suggestion.Write(StackReader.Compose(Path.Combine(_folder.FullName, "compose.yaml")), "./compose.yaml", "shop");
+        Suggestion.Write(StackReader.Merge([Path.Combine(_folder.FullName, "compose.yaml")]), "./compose.yaml", "shop");
 
     private Scenario Read(string text) => ScenarioReader.Read(Path.Combine(_folder.FullName, "chaos.yaml"), new StringReader(text));
 }

@@ -159,9 +159,10 @@ public sealed class SuggestionTests
     public void All_keys_of_a_fault_survive_the_file_that_a_search_writes(string example)
     {
         using var folder = StackFolder.OfExample(example);
-        var faults = folder.Read(folder.Suggest()).Faults;
+        var scenario = folder.Read(folder.Suggest());
+        var faults = scenario.Faults;
         Assert.Contains(faults, fault => fault is { HitsWriter: true, Failover: not null } or { Kind: "http", IfCalled: true });
-        Assert.Equal(faults, folder.Read(FaultWriter.Replace(new StringReader(folder.Suggest()), "x", faults)).Faults);
+        Assert.Equal(faults, folder.Read(FaultWriter.Replace(new StringReader(folder.Suggest()), scenario)).Faults);
     }
 
     [Fact]

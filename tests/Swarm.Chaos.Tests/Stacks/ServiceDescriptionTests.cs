@@ -45,6 +45,6 @@ public sealed class ServiceDescriptionTests : IDisposable
     {
         var file = Path.Combine(_folder.FullName, "compose.yaml");
         File.WriteAllText(file, compose);
-        return StackConversion.Convert(StackReader.Compose(file));
+        return StackConversion.Convert(StackReader.Merge([file]));
     }
 }

@@ -13,7 +13,7 @@ public sealed class NetworkSettingsTests
     [Fact]
     public void Container_without_network_settings_joins_the_default_network()
     {
-        var networks = ContainerNetworks.Of(new ContainerCreateRequest(), new HostConfig(), new Networks()).EndpointsConfig!;
+        var networks = NetworksOf(new ContainerCreateRequest(), new HostConfig()).EndpointsConfig!;
         Assert.Equal(["bridge"], networks.Keys);
         Assert.Equal("id-of-bridge", networks["bridge"]!.NetworkID);
     }
@@ -22,7 +22,7 @@ public sealed class NetworkSettingsTests
     public void Network_of_the_mode_comes_first_under_its_real_name()
     {
         var request = Request(("one", new EndpointSettings { Aliases = ["a"] }), ("id-of-mine", new EndpointSettings { Aliases = ["b"] }));
-        var networks = ContainerNetworks.Of(request, new HostConfig { NetworkMode = "id-of-mine" }, new Networks()).EndpointsConfig!;
+        var networks = NetworksOf(request, new HostConfig { NetworkMode = "id-of-mine" }).EndpointsConfig!;
         Assert.Equal(["mine", "one"], networks.Keys);
         Assert.Equal(["b"], networks["mine"]!.Aliases!);
     }
@@ -31,10 +31,8 @@ public sealed class NetworkSettingsTests
     public void Container_that_names_networks_joins_only_these()
     {
         var request = Request(("one", null), ("mine", null));
-        Assert.Equal(["one", "mine"], ContainerNetworks.Of(request, new HostConfig(), new Networks()).EndpointsConfig!.Keys);
-        var error = Assert.Throws<EngineException>(() =>
-            ContainerNetworks.Of(request with { MacAddress = "02:42:ac:11:00:42" }, new HostConfig(), new Networks())
-        );
+        Assert.Equal(["one", "mine"], NetworksOf(request, new HostConfig()).EndpointsConfig!.Keys);
+        var error = Assert.Throws<EngineException>(() => NetworksOf(request with { MacAddress = "02:42:ac:11:00:42" }, new HostConfig()));
         Assert.Equal(
             (400, "HostConfig.NetworkMode must match the identity of a network in NetworkSettings.Networks"),
             (error.Status, error.Message)
@@ -46,14 +44,9 @@ public sealed class NetworkSettingsTests
     {
         const string mac = "02:42:ac:11:00:42";
         var request = Request(("mine", new EndpointSettings())) with { MacAddress = mac };
-        Assert.Equal(
-            mac,
-            ContainerNetworks.Of(request, new HostConfig { NetworkMode = "mine" }, new Networks()).EndpointsConfig!["mine"]!.MacAddress
-        );
+        Assert.Equal(mac, NetworksOf(request, new HostConfig { NetworkMode = "mine" }).EndpointsConfig!["mine"]!.MacAddress);
         var other = Request(("mine", new EndpointSettings { MacAddress = "02:42:ac:11:00:43" })) with { MacAddress = mac };
-        var error = Assert.Throws<EngineException>(() =>
-            ContainerNetworks.Of(other, new HostConfig { NetworkMode = "mine" }, new Networks())
-        );
+        var error = Assert.Throws<EngineException>(() => NetworksOf(other, new HostConfig { NetworkMode = "mine" }));
         Assert.Equal(
             "the container-wide MAC address must match the endpoint-specific MAC address for the main network, or be left empty",
             error.Message
@@ -169,9 +162,7 @@ public sealed class NetworkSettingsTests
         string message
     )
     {
-        var error = Assert.Throws<EngineException>(() =>
-            ContainerNetworks.Of(Request((network, settings)), new HostConfig { NetworkMode = mode }, new Networks())
-        );
+        var error = Assert.Throws<EngineException>(() => NetworksOf(Request((network, settings)), new HostConfig { NetworkMode = mode }));
         Assert.Equal((400, message), (error.Status, error.Message));
     }
 
@@ -312,6 +303,9 @@ public sealed class NetworkSettingsTests
                 EndpointsConfig = endpoints.ToDictionary(endpoint => endpoint.Name, endpoint => endpoint.Settings),
             },
         };
+
+    private static NetworkingConfig NetworksOf(ContainerCreateRequest request, HostConfig host) =>
+        ContainerNetworks.OfAsync(request, host, new Networks(), CancellationToken.None).GetAwaiter().GetResult();
 
     private sealed class Networks : IContainerNetwork
     {

@@ -154,7 +154,7 @@ public sealed class TemporaryCopyTests : IDisposable
         using var receiver = new WriteOnlyStream(_ =>
         {
             Assert.False(volumes.TryRemove(Name, () => true));
-            volumes.SetAside(data, _ => { });
+            volumes.SetAside(data, known: null, _ => { });
         });
 
         var failure = await Assert.ThrowsAsync<IOException>(() =>

@@ -90,7 +90,7 @@ public sealed partial class VolumeTransferTests
         Run(Original, "head -c 8M /dev/urandom >big");
         var old = _target.Create(new VolumeCreateRequest { Name = Name }, anonymous: false);
         Run(_target.DataPath(Name), $"cp {Original}/big .; echo x | dd of=big conv=notrunc; touch surplus");
-        _target.SetAside(VolumeStore.DataOf(old).Id, _ => { });
+        _target.SetAside(VolumeStore.DataOf(old).Id, known: null, _ => { });
 
         _target.Reuse(VolumeStore.DataOf(old).Id, CopyId, Name, staysWhole: false);
 

@@ -174,7 +174,7 @@ public sealed partial class VolumeTransferTests : IDisposable
 
         Assert.ThrowsAny<IOException>(() => Pass(bytes => bytes[..^100]));
 
-        Assert.Equal(404, Assert.Throws<EngineException>(() => _target.Install(CopyId, _ => { })).Status);
+        Assert.Equal(404, Assert.Throws<EngineException>(() => _target.Install(CopyId, data: null, _ => { })).Status);
         Assert.Equal(TreeBlock.MaxLength, Finish());
     }
 
@@ -220,7 +220,7 @@ public sealed partial class VolumeTransferTests : IDisposable
         Finish();
 
         _target = Open("target");
-        _target.SetAside(old, _ => { });
+        _target.SetAside(old, known: null, _ => { });
         _target.Discard(CopyId);
 
         Assert.Null(_target.OpenIncoming(CopyId, Name, new Dictionary<string, string>()));
@@ -244,7 +244,7 @@ public sealed partial class VolumeTransferTests : IDisposable
         _target = Open("target");
         Assert.Empty(_target.All);
 
-        _target.Install(CopyId, _ => { });
+        _target.Install(CopyId, data: null, _ => { });
 
         Assert.Equal("kept\n", Run(_target.DataPath(Name), "cat f"));
     }
@@ -256,7 +256,7 @@ public sealed partial class VolumeTransferTests : IDisposable
         File.Copy(_folder[$"source/volumes/{Name}/volume.json"], Path.Combine(whole, "volume.json"));
         Run(_folder.Make($"target/volumes/{Name}/_data"), "echo kept >f");
 
-        Assert.Throws<EngineException>(() => _target.Install(CopyId, _ => { }));
+        Assert.Throws<EngineException>(() => _target.Install(CopyId, data: null, _ => { }));
         Assert.Throws<EngineException>(() => _target.OpenIncoming(new string('f', 24), Name, new Dictionary<string, string>()));
 
         Assert.Equal("kept\n", Run(_target.DataPath(Name), "cat f"));
@@ -317,7 +317,7 @@ public sealed partial class VolumeTransferTests : IDisposable
             """;
         var transferred = Pass();
         Incoming().Finish(default);
-        _target.Install(CopyId, _ => { });
+        _target.Install(CopyId, data: null, _ => { });
         Assert.Equal(Run(Original, describe), Run(_target.DataPath(Name), describe));
         return transferred;
     }

@@ -79,7 +79,7 @@ public sealed class ImageStoreTests
         var archive = new MemoryStream();
         here.Images.Events = new EventBus(here.Time);
         using var events = here.Images.Events.Subscribe();
-        here.Images.Save(["busybox", "localhost:5000/a/b:tag"]).WriteTo(archive, default);
+        here.Images.Save(["busybox", "localhost:5000/a/b:tag"], platform: null).WriteTo(archive, default);
         archive.Position = 0;
         Assert.True(events.Live.TryRead(out var published));
         Assert.Equal(("save", image.Id), (published!.Action, published.Actor.ID));
@@ -106,7 +106,7 @@ public sealed class ImageStoreTests
             default
         );
         var archive = new MemoryStream();
-        here.Images.Save(["made", "busybox"]).WriteTo(archive, default);
+        here.Images.Save(["made", "busybox"], platform: null).WriteTo(archive, default);
         archive.Position = 0;
         var other = await there.LoadBusyboxAsync("made");
         var lone = await there.Images.CommitAsync(
@@ -125,7 +125,7 @@ public sealed class ImageStoreTests
     {
         using var fixture = await ImageFixture.OpenAsync();
         await fixture.LoadBusyboxAsync();
-        var saver = fixture.Images.Save(["busybox"]);
+        var saver = fixture.Images.Save(["busybox"], platform: null);
         fixture.Images.Remove("busybox", false, true, fixture);
         var refusal = Assert.ThrowsAny<EngineException>(() => saver.WriteTo(Stream.Null, default));
         Assert.StartsWith("No such image", refusal.Message, StringComparison.Ordinal);
@@ -138,7 +138,7 @@ public sealed class ImageStoreTests
         var busybox = await fixture.LoadBusyboxAsync();
         var made = await fixture.Images.CommitAsync(new ImageCommit { ParentId = busybox.Id, Config = new ContainerConfig() }, default);
         var archive = new MemoryStream();
-        fixture.Images.Save([made.Id]).WriteTo(archive, default);
+        fixture.Images.Save([made.Id], platform: null).WriteTo(archive, default);
         archive.Position = 0;
         var entry = Tar.Read(archive).Single(entry => entry.NameText == "blobs/sha256/" + made.Id[7..]);
         Assert.Equal(made.Created!.Value.ToUnixTimeSeconds(), entry.Modified.Seconds);
@@ -237,7 +237,7 @@ public sealed class ImageStoreTests
     {
         using var fixture = await ImageFixture.OpenAsync();
         await fixture.LoadBusyboxAsync();
-        var (images, blobs) = (fixture.Images.LayersSize, fixture.Blobs);
+        var (before, blobs) = (fixture.Images.LeftoversSize, fixture.Blobs);
         var store = fixture.Local.Blobs;
         var (cut, running) = (store.Write("of a load that was cut"u8), store.Write("of a running pull"u8));
         File.WriteAllText(store.PartialPath(Digest.Of("cut"u8)), "half");
@@ -245,10 +245,10 @@ public sealed class ImageStoreTests
         Digest[] held = [running, Digest.Of("running"u8)];
         store.Lease(held);
         var bytes = store.SizeOf(cut) + "half".Length;
-        Assert.Equal(images + bytes, fixture.Images.LayersSize);
+        Assert.Equal(before + bytes, fixture.Images.LeftoversSize);
         Assert.Equal(0, fixture.Images.PruneLeftovers(fixture.Time.GetUtcNow() - TimeSpan.FromHours(1)));
         Assert.Equal(bytes, fixture.Images.PruneLeftovers(DateTimeOffset.MaxValue));
-        Assert.Equal((blobs + 1, images), (fixture.Blobs, fixture.Images.LayersSize));
+        Assert.Equal((blobs + 1, before), (fixture.Blobs, fixture.Images.LeftoversSize));
         Assert.True(store.Contains(running) && File.Exists(store.PartialPath(held[1])));
         store.Release(held);
         Assert.NotEqual(0, fixture.Images.PruneLeftovers(DateTimeOffset.MaxValue));

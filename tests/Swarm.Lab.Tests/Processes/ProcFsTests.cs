@@ -37,10 +37,6 @@ public sealed class ProcFsTests
     }
 
     [Fact]
-    public void Memory_of_a_process_is_reported_in_bytes() =>
-        Assert.InRange(ProcFs.ProportionalSetSize(Environment.ProcessId)!.Value, 1024 * 1024, 1L << 36);
-
-    [Fact]
     public void Killed_process_is_no_longer_found()
     {
         // Not a Process: the runtime aborts if the handle reaps that child just before it does.

@@ -38,8 +38,6 @@ public sealed class RouteSocketTests : IDisposable
         Assert.Equal(bridge.Index, _route.FindLink("swnetv")!.MasterIndex);
         _route.SetMaster("swnetv", null);
         Assert.Equal(0, _route.FindLink("swnetv")!.MasterIndex);
-        _route.SetMac("swnetp", mac);
-        Assert.Equal(mac, _route.FindLink("swnetp")!.Mac);
     }
 
     [Fact]
@@ -57,20 +55,17 @@ public sealed class RouteSocketTests : IDisposable
     }
 
     [Fact]
-    public void Link_is_renamed_moved_and_deleted()
+    public void Link_is_renamed_and_deleted()
     {
-        var other = _namespaces.Add("other");
-        using var there = RouteSocket.In(other);
         _route.AddVeth(new VethPair("swnetd", 0, 0, "swnetp", null), null);
         _route.SetDown("swnetd");
         _route.Rename("swnetd", "swnetr");
-        _route.MoveTo("swnetr", other);
 
+        Assert.Null(_route.FindLink("swnetd"));
+        Assert.False(_route.FindLink("swnetr")!.IsUp);
+        _route.DeleteLink("swnetr");
         Assert.Null(_route.FindLink("swnetr"));
-        Assert.False(there.FindLink("swnetr")!.IsUp);
-        there.DeleteLink("swnetr");
-        Assert.Null(there.FindLink("swnetr"));
-        Assert.False(there.TryDeleteLink("swnetr"));
+        Assert.False(_route.TryDeleteLink("swnetr"));
     }
 
     [Fact]
@@ -122,16 +117,6 @@ public sealed class RouteSocketTests : IDisposable
         _route.DeleteRoute(far, null, "swnetd");
         Assert.DoesNotContain(_route.Routes(), found => found.Destination == far);
         Assert.True(Assert.Throws<NetlinkException>(() => _route.DeleteRoute(far, null, "swnetd")).IsMissing);
-    }
-
-    [Fact]
-    public void Neighbour_is_added_to_the_arp_table()
-    {
-        _route.AddBridge("swnetd");
-        _route.SetUp("swnetd");
-        _route.AddAddress("swnetd", IPAddress.Parse("192.0.2.7"), 24);
-        _route.AddNeighbour("swnetd", IPAddress.Parse("192.0.2.9"), PhysicalAddress.Parse("02:42:00:00:00:09"));
-        Assert.Contains("192.0.2.9", _ns.Run(() => File.ReadAllText("/proc/thread-self/net/arp")));
     }
 
     [Fact]

@@ -46,7 +46,8 @@ internal sealed class OperatorWorkload(SimulatedCluster world)
             1 => () => Do($"{machine.Id} boots without its disk", () => BootWithoutDisk(machine)),
             2 => () => Do($"{machine.Id} leaves and joins", () => Rejoin(machine)),
             3 or 4 => () => Scale(world.Random.Next(3)),
-            5 => () => Ask($"restore {name}", () => world.Volumes.ReplaceAsync(name, "", new MemoryStream(new byte[1]), default)),
+            5 => () =>
+                Ask($"restore {name}", () => world.Volumes.ReplaceAsync(name, "", new MemoryStream(new byte[1]), how: new(), default)),
             6 => () => Ask("recover from the standby", () => world.Volumes.PromoteAsync(name, default)),
             7 => () => Ask($"discard {name} on {any.Id}", () => world.Volumes.DiscardAsync(name, any.Id, default)),
             8 or 9 or 10 => () => Ask($"move to {any.Id}", () => world.Volumes.MoveAsync(name, any.Id, default)),

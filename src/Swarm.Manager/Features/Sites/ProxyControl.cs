@@ -22,16 +22,9 @@ public sealed class ProxyControl(IObjectStore store, TimeProvider time)
     /// The new settings. Its account key, orders, floating addresses and trusted proxies are ignored. Without a binding, the current one
     /// stays as long as the CA does. An empty binding removes it.
     /// </param>
-    /// <exception cref="ControlException">400: a setting is invalid, or a service publishes one of the ports.</exception>
-    public Task UpdateAsync(ClusterProxy wanted, CancellationToken cancellation) => UpdateAsync(wanted, floating: null, cancellation);
-
-    /// <inheritdoc cref="UpdateAsync(ClusterProxy, CancellationToken)"/>
     /// <param name="floating">The result of <see cref="FloatingControl.CheckAsync"/>, or <c>null</c> to keep the addresses.</param>
-    public Task UpdateAsync(ClusterProxy wanted, IReadOnlyList<IPAddress>? floating, CancellationToken cancellation) =>
-        UpdateAsync(wanted, floating, trusted: null, cancellation);
-
-    /// <inheritdoc cref="UpdateAsync(ClusterProxy, IReadOnlyList{IPAddress}, CancellationToken)"/>
     /// <param name="trusted">The addresses or networks of load balancers, or <c>null</c> to keep them.</param>
+    /// <exception cref="ControlException">400: a setting is invalid, or a service publishes one of the ports.</exception>
     public Task UpdateAsync(
         ClusterProxy wanted,
         IReadOnlyList<IPAddress>? floating,

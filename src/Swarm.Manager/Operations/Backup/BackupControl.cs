@@ -61,11 +61,8 @@ public sealed class BackupControl(IObjectStore store)
     }
 
     /// <param name="dryRun">Only checks that the backup could be restored.</param>
-    /// <exception cref="ControlException">400: the data is no backup. 409: this cluster is in use.</exception>
-    public Task<RestoreReport> RestoreAsync(ReadOnlyMemory<byte> bytes, bool dryRun, CancellationToken cancellation) =>
-        RestoreAsync(bytes, dryRun, withContent: false, cancellation);
-
     /// <param name="withContent">Whether the client also restores the images and the sent files.</param>
+    /// <exception cref="ControlException">400: the data is no backup. 409: this cluster is in use.</exception>
     public async Task<RestoreReport> RestoreAsync(ReadOnlyMemory<byte> bytes, bool dryRun, bool withContent, CancellationToken cancellation)
     {
         var backup = Decode(bytes);

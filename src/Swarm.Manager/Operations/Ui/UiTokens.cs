@@ -31,9 +31,6 @@ public sealed class UiTokens(byte[] key, TimeProvider time)
 
     public bool IsCode(string? token) => ReadCode(token) is not null;
 
-    /// <summary>Returns how long a session is still valid. The result is not positive for an invalid one.</summary>
-    public TimeSpan TimeLeft(string? session) => ReadSession(session)?.Expires - time.GetUtcNow() ?? TimeSpan.Zero;
-
     /// <summary>Returns <c>null</c> if the code is forged or has expired.</summary>
     public UiToken? ReadCode(string? code) => Read("code", code);
 

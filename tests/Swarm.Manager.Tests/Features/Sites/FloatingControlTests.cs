@@ -78,7 +78,12 @@ public sealed class FloatingControlTests : IAsyncLifetime
     public async Task Addresses_reach_nodes_without_a_site_and_survive_an_update_that_does_not_name_them()
     {
         await SetAsync(Address, "2001:DB8:0::1", "2001:db8::1");
-        await new ProxyControl(_store, TimeProvider.System).UpdateAsync(new ClusterProxy { HttpPort = 8080 }, default);
+        await new ProxyControl(_store, TimeProvider.System).UpdateAsync(
+            new ClusterProxy { HttpPort = 8080 },
+            floating: null,
+            trusted: null,
+            default
+        );
         Assert.Equal<string>([Address, "2001:db8::1"], SiteCatalog.ConfigurationOf(_store.View).FloatingAddresses);
 
         // An address that is set already does not keep another from being removed.
@@ -134,7 +139,7 @@ public sealed class FloatingControlTests : IAsyncLifetime
     private async Task SetAsync(params string?[] addresses)
     {
         var floating = await new FloatingControl(_store, _nodes, TimeProvider.System).CheckAsync(addresses, default);
-        await new ProxyControl(_store, TimeProvider.System).UpdateAsync(new ClusterProxy(), floating, default);
+        await new ProxyControl(_store, TimeProvider.System).UpdateAsync(new ClusterProxy(), floating, trusted: null, default);
     }
 
     private async Task RefusedAsync(string? address, string reason)

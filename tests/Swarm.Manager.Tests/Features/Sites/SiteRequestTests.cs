@@ -68,10 +68,13 @@ public sealed class SiteRequestTests
         await _services.CreateAsync(Publishing("traefik", 443), default);
         await RefusedAsync(() => _services.CreateAsync(Spec("shop", "swarm.http=a.test"), default), "which service 'traefik' publishes");
 
-        await _proxy.UpdateAsync(new ClusterProxy { HttpsPort = 8443 }, default);
+        await _proxy.UpdateAsync(new ClusterProxy { HttpsPort = 8443 }, floating: null, trusted: null, default);
         await _services.CreateAsync(Spec("shop", "swarm.http=a.test"), default);
         await RefusedAsync(() => _services.CreateAsync(Publishing("caddy", 80), default), "port '80' is in use by the HTTP proxy");
-        await RefusedAsync(() => _proxy.UpdateAsync(new ClusterProxy(), default), "which service 'traefik' publishes");
+        await RefusedAsync(
+            () => _proxy.UpdateAsync(new ClusterProxy(), floating: null, trusted: null, default),
+            "which service 'traefik' publishes"
+        );
     }
 
     [Theory]
@@ -91,6 +94,8 @@ public sealed class SiteRequestTests
                         AcmeEmail = email,
                         AcmeRoots = roots,
                     },
+                    floating: null,
+                    trusted: null,
                     default
                 ),
             reason
@@ -104,15 +109,24 @@ public sealed class SiteRequestTests
             AcmeBinding = new AcmeBinding { KeyId = "ann", Key = "a2V5" },
         };
         await RefusedAsync(
-            () => _proxy.UpdateAsync(bound with { AcmeBinding = bound.AcmeBinding with { Key = "a+/b" } }, default),
+            () =>
+                _proxy.UpdateAsync(
+                    bound with
+                    {
+                        AcmeBinding = bound.AcmeBinding with { Key = "a+/b" },
+                    },
+                    floating: null,
+                    trusted: null,
+                    default
+                ),
             "base64url"
         );
         foreach (var end in (ClusterProxy[])[new() { AcmeBinding = new() }, new() { AcmeDirectory = "https://ca.test/" }])
         {
-            await _proxy.UpdateAsync(bound, default);
-            await _proxy.UpdateAsync(new ClusterProxy { HttpPort = 8080 }, default);
+            await _proxy.UpdateAsync(bound, floating: null, trusted: null, default);
+            await _proxy.UpdateAsync(new ClusterProxy { HttpPort = 8080 }, floating: null, trusted: null, default);
             Assert.Equal(bound.AcmeBinding, _store.View.Cluster!.Proxy!.AcmeBinding);
-            await _proxy.UpdateAsync(end, default);
+            await _proxy.UpdateAsync(end, floating: null, trusted: null, default);
             Assert.Null(_store.View.Cluster!.Proxy!.AcmeBinding);
         }
     }

@@ -29,7 +29,7 @@ public sealed class BackupControlTests
 
         var backup = await Backups(_old).SaveAsync(default);
         Assert.Equal(-1, backup.AsSpan().IndexOf("key of old"u8));
-        await Backups(_new).RestoreAsync(backup, dryRun: true, default);
+        await Backups(_new).RestoreAsync(backup, dryRun: true, withContent: false, default);
         Assert.Empty(_new.Loops.View.Secrets);
 
         await RestoreAsync(backup);
@@ -100,7 +100,10 @@ public sealed class BackupControlTests
         };
         await _old.CreateAsync(spec with { Replicas = replicas, Task = task });
         var backup = await Backups(_old).SaveAsync(default);
-        Assert.Contains(source, Assert.Single((await Backups(_new).RestoreAsync(backup, dryRun: true, default)).Warnings));
+        Assert.Contains(
+            source,
+            Assert.Single((await Backups(_new).RestoreAsync(backup, dryRun: true, withContent: false, default)).Warnings)
+        );
         await RestoreAsync(backup);
         Assert.Empty(_new.Running);
         Assert.Contains($"swarm volume recover {source}", _new.Loops.View.Tasks.First().Status.Error);
@@ -153,7 +156,12 @@ public sealed class BackupControlTests
 
         _new.Loops.Write(change => change.Create(new Secret { Id = "other" }));
         Assert.Equal(409, (await Assert.ThrowsAsync<ControlException>(() => RestoreAsync(backup))).Status);
-        Assert.Equal(409, (await Assert.ThrowsAsync<ControlException>(() => Backups(_old).RestoreAsync(backup, false, default))).Status);
+        Assert.Equal(
+            409,
+            (
+                await Assert.ThrowsAsync<ControlException>(() => Backups(_old).RestoreAsync(backup, false, withContent: false, default))
+            ).Status
+        );
     }
 
     [Theory]
@@ -190,7 +198,7 @@ public sealed class BackupControlTests
 
     private async Task RestoreAsync(byte[] backup)
     {
-        await Backups(_new).RestoreAsync(backup, dryRun: false, default);
+        await Backups(_new).RestoreAsync(backup, dryRun: false, withContent: false, default);
         _new.Advance(0);
     }
 }

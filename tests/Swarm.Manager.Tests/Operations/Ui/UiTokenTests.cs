@@ -17,14 +17,14 @@ public sealed class UiTokenTests
         Assert.True(_tokens.IsCode(code));
         _time.Advance(UiTokens.CodeLifetime);
         Assert.False(_tokens.IsCode(code));
-        Assert.Equal(UiTokens.SessionLifetime - UiTokens.CodeLifetime, _tokens.TimeLeft(session));
+        Assert.Equal(UiTokens.SessionLifetime - UiTokens.CodeLifetime, _tokens.ReadSession(session)?.Expires - _time.GetUtcNow());
     }
 
     [Fact]
     public void Token_is_valid_only_for_its_purpose_and_key()
     {
         Assert.False(_tokens.IsCode(_tokens.NewSession()));
-        Assert.Equal(TimeSpan.Zero, _tokens.TimeLeft(_tokens.NewCode()));
+        Assert.Null(_tokens.ReadSession(_tokens.NewCode()));
         var other = new UiTokens([2], _time);
         Assert.False(other.IsCode(_tokens.NewCode()));
         Assert.NotEqual(_tokens.Home, other.Home);

@@ -18,17 +18,6 @@ public sealed partial class VolumeControl
     /// <summary>Gives a volume the content of an archive on a node, and has its former data set aside.</summary>
     /// <param name="node">Empty to let the manager choose.</param>
     /// <param name="archive">A tar archive, or <c>null</c> for an empty volume, which is refused while the data is in reach.</param>
-    public Task<(string VolumeId, string NodeId)> ReplaceAsync(
-        string volume,
-        string node,
-        Stream? archive,
-        CancellationToken cancellation
-    ) => ReplaceAsync(volume, node, archive, new Replacement(), cancellation);
-
-    /// <summary>Makes the copy that a node has the current one.</summary>
-    public Task<(string VolumeId, string NodeId)> AdoptAsync(string volume, string node, CancellationToken cancellation) =>
-        AdoptAsync(volume, node, copyId: "", cancellation);
-
     public async Task<(string VolumeId, string NodeId)> ReplaceAsync(
         string volume,
         string node,
@@ -87,6 +76,7 @@ public sealed partial class VolumeControl
         }
     }
 
+    /// <summary>Makes the copy that a node has the current one.</summary>
     /// <param name="copyId">The start of the copy's id. Without it, a live copy comes first, and then the latest generation.</param>
     public async Task<(string VolumeId, string NodeId)> AdoptAsync(
         string volume,
