@@ -8,6 +8,7 @@ using Swarm.Manager.Features.Sites;
 using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Membership.Certificates;
+using Swarm.Manager.Migrations;
 using Swarm.Manager.Operations.Alerts;
 using Swarm.Manager.Operations.Backup;
 using Swarm.Manager.Operations.Checkups;
@@ -107,6 +108,7 @@ public sealed partial class ManagerLoops(
             term.RunAsync(new SchedulingLoop()),
             term.RunAsync(new BindHomeLoop()),
             term.RunAsync(new AnonymousVolumeLoop()),
+            term.RunAsync(new OlderVolumeEntries()),
             term.RunAsync(new ReapingLoop()),
             term.RunAsync(new KeyRotationLoop()),
             dispatcher.LeadAsync(term.Supervisor, isColdStart, leading),

@@ -7,31 +7,21 @@ namespace Swarm.Manager.Features.Volumes;
 /// <summary>Gives each anonymous volume that a service keeps a record, by which it is treated like a named one from then on.</summary>
 internal sealed class AnonymousVolumeLoop : ControlLoop
 {
-    /// <summary>The key for the entries that older leaders have written into the nodes. All other keys are services.</summary>
-    private const string OlderEntries = "";
-
     internal override string Name => "anonymous volumes";
 
-    internal override void Observe(StoreCommit commit)
-    {
-        Mark(commit.Changes.SelectMany(change => ServicesOf(commit.View, change)).OfType<string>());
-        if (commit.Changes.Any(change => change.New is ServiceVolume { Anonymous: not null }))
-        {
-            Mark(OlderEntries);
-        }
-    }
+    internal static bool IsRecorded(VolumeMap map, Service service, AnonymousVolume seen) =>
+        map.Named(seen.Name).Any() && Adopted(map, service, seen) is null;
 
-    protected override void Begin(StoreView view) => Mark(view.Services.Select(service => service.Id).Append(OlderEntries));
+    internal override void Observe(StoreCommit commit) =>
+        Mark(commit.Changes.SelectMany(change => ServicesOf(commit.View, change)).OfType<string>());
+
+    protected override void Begin(StoreView view) => Mark(view.Services.Select(service => service.Id));
 
     protected override void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now)
     {
-        var map = new VolumeMap(view);
-        if (key == OlderEntries)
+        if (view.Services.Find(key) is { } service)
         {
-            RemoveOlderEntries(map, batch);
-        }
-        else if (view.Services.Find(key) is { } service)
-        {
+            var map = new VolumeMap(view);
             AnonymousVolumes.KeptBy(map, service).ForEach(volume => Record(map, service, volume, batch));
         }
     }
@@ -90,16 +80,4 @@ internal sealed class AnonymousVolumeLoop : ControlLoop
     /// <summary>Returns the record of a volume that a mount has come to name. A rollback needs to know that it was anonymous.</summary>
     private static ServiceVolume? Adopted(VolumeMap map, Service service, AnonymousVolume seen) =>
         map.UsedBy(service).FirstOrDefault(volume => volume.Name == seen.Name && volume.Anonymous is null);
-
-    private static void RemoveOlderEntries(VolumeMap map, ChangeBatch batch)
-    {
-        foreach (var node in map.View.Nodes.Where(node => node.KeptVolumes.Any(IsRecorded)))
-        {
-            batch.Update(node with { KeptVolumes = node.KeptVolumes.RemoveAll(IsRecorded) });
-        }
-
-        bool IsRecorded(KeptVolumes entry) =>
-            map.View.Services.Find(entry.ServiceId) is not { } service
-            || AnonymousVolumes.KeptBy(map, service).TrueForAll(seen => map.Named(seen.Name).Any() && Adopted(map, service, seen) is null);
-    }
 }
