@@ -143,6 +143,9 @@ public static class AccessLabels
     /// <summary>Returns the name of the secret with the users of a site, or <c>null</c>.</summary>
     public static string? SecretOf(ServiceSpec spec) => ValueOf(spec, SiteUsers);
 
+    /// <summary>Returns whether a site's users are in the secret of that name if it exists, which includes <see cref="None"/>.</summary>
+    public static bool NamesSecret(ServiceSpec spec, string name) => spec.Annotations.Labels.GetValueOrDefault(SiteUsers) == name;
+
     /// <summary>Gives the target of a rollback today's protection, so that it opens nothing and replaces no password.</summary>
     /// <param name="earlier">A spec whose labels the target replaces on purpose. Only those that were set since then are kept.</param>
     public static ServiceSpec Keep(ServiceSpec target, ServiceSpec current, ServiceSpec? earlier = null)

@@ -12,14 +12,6 @@ internal static class AccessChanges
         var protection = new Protection(specs.SelectMany(Entrance.GuardedIn).Where(entrance => entrance.IsSite));
         foreach (var spec in specs)
         {
-            if (spec.Annotations.Labels.GetValueOrDefault(AccessLabels.SiteUsers) == AccessLabels.None)
-            {
-                yield return (
-                    spec.Annotations.Name,
-                    $"asks for no password, because {AccessLabels.None} is no longer the name of a secret"
-                );
-            }
-
             if (protection.RefusalOfChange(spec, new()) is { } reason)
             {
                 yield return (spec.Annotations.Name, $"continues, but is refused if it is created again: {reason}");

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Sites;
 using Swarm.Manager.Inventory;
 using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
@@ -34,6 +35,7 @@ public sealed partial class PayloadControl(IObjectStore store, IdSource ids, Pay
 
                 var record = kind.New(ids.NextId(), spec);
                 CheckCertificate(record);
+                AccessRules.EnsureClosesNoSite(view, record);
                 return (new StoreTransaction().Create(record), record.Id);
             },
             () => NameTaken(spec),
@@ -116,7 +118,7 @@ public sealed partial class PayloadControl(IObjectStore store, IdSource ids, Pay
 
     private bool Uses(ServiceSpec spec, IPayload record) =>
         kind.References(spec.Task.Container).Any(reference => reference.Id == record.Id)
-        || (record is Secret && AccessLabels.SecretOf(spec) == record.Annotations.Name);
+        || (record is Secret && AccessLabels.NamesSecret(spec, record.Annotations.Name));
 
     private void Check(PayloadSpec spec)
     {

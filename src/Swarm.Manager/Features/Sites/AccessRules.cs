@@ -62,6 +62,19 @@ public static class AccessRules
         Refuse(Protection.RefusalOfNeighbours(spec, current ?? new(), others.Select(other => other.Spec)));
     }
 
+    /// <exception cref="ControlException">400: a site that wants no users would take them from this new secret.</exception>
+    internal static void EnsureClosesNoSite(StoreView view, IPayload created)
+    {
+        var isNamedNone = created is Secret { Annotations.Name: AccessLabels.None };
+        if (
+            isNamedNone
+            && SiteCatalog.ServicesOf(view).FirstOrDefault(one => AccessLabels.NamesSecret(one.Spec, AccessLabels.None)) is { } site
+        )
+        {
+            Refuse($"service {site.UniqueName} has the label {AccessLabels.SiteUsers}={AccessLabels.None}: give the secret another name");
+        }
+    }
+
     /// <summary>Returns why the users of a site are probably not those that were meant, or <c>null</c>.</summary>
     internal static string? DoubtOfUsers(StoreView view, ServiceSpec spec) =>
         view.Secrets.FindByName(AccessLabels.SecretOf(spec) ?? "") is { } secret ? UsersFile.DoubtOf(secret) : null;

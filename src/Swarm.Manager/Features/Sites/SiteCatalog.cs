@@ -20,7 +20,15 @@ public static class SiteCatalog
         view
             .Services.In(Sites)
             .OrderBy(service => service.Meta.CreatedAt)
-            .Select(service => SiteLabels.Find(service.Spec) is { } site ? site with { ServiceId = service.Id } : null)
+            .Select(service =>
+                SiteLabels.Find(service.Spec) is { } site
+                    ? site with
+                    {
+                        ServiceId = service.Id,
+                        Guard = GuardOf(view, service, site),
+                    }
+                    : null
+            )
             .OfType<Site>();
 
     /// <summary>Returns how a task is reached, which its own revision says. Returns <c>null</c> if its service is no site.</summary>
@@ -95,6 +103,15 @@ public static class SiteCatalog
             Service => IsSite(change.Old) || IsSite(change.New),
             _ => false,
         };
+
+    /// <summary>A secret of users may have the name that otherwise ends the protection. Its site must not open.</summary>
+    private static SiteGuard? GuardOf(StoreView view, Service service, Site site) =>
+        AccessLabels.NamesSecret(service.Spec, AccessLabels.None) && view.Secrets.FindByName(AccessLabels.None) is not null
+            ? (site.Guard ?? new()) with
+            {
+                UsersSecret = AccessLabels.None,
+            }
+            : site.Guard;
 
     private static bool IsDrained(Node? node) => node?.Spec.Availability == NodeAvailability.Drain;
 

@@ -1,3 +1,4 @@
+using Swarm.Manager.Control;
 using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Dispatch;
 using Swarm.Manager.Features.Sites;
@@ -94,6 +95,27 @@ public sealed partial class AccessRequestTests
         await _store.CommitAsync(new StoreTransaction().Delete(_store.View.Nodes.Find("old")!), default);
         await TakeAsync(Public);
         Assert.Null(SiteLabels.Find(Shop.Spec)!.Guard);
+    }
+
+    [Fact]
+    public async Task Site_whose_secret_of_users_is_named_none_stays_private()
+    {
+        var staff = Staff("ann:tea"u8.ToArray());
+        await CreateAsync(staff with { Annotations = staff.Annotations with { Name = "none" } });
+        await TakeAsync("swarm.http=a.test;swarm.http.users=none");
+
+        Assert.Single(Assert.Single(new ProxyFeed(_store.View).Current.Sites).Guard!.Users);
+        Assert.Contains("is in use", (await Assert.ThrowsAsync<ControlException>(() => Secrets.RemoveAsync("none", default))).Message);
+    }
+
+    [Fact]
+    public async Task New_secret_named_none_does_not_close_a_public_site()
+    {
+        await TakeAsync("swarm.http=a.test;swarm.http.users=none");
+
+        var secret = new PayloadSpec(new() { Name = "none" }, [1], null, null);
+        Assert.Contains("service shop", (await Assert.ThrowsAsync<ControlException>(() => Secrets.CreateAsync(secret, default))).Message);
+        Assert.Null(Assert.Single(new ProxyFeed(_store.View).Current.Sites).Guard);
     }
 
     [Fact]

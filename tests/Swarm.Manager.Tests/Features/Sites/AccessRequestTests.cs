@@ -24,6 +24,8 @@ public sealed partial class AccessRequestTests
         _store.CommitAsync(new StoreTransaction().Create(new Cluster { Id = "c" }), default).GetAwaiter().GetResult();
     }
 
+    private PayloadControl Secrets => new(_store, _ids, PayloadKind.Secret);
+
     private Service Shop => _store.View.Services.FindByName("shop")!;
 
     [Theory]
@@ -180,9 +182,7 @@ public sealed partial class AccessRequestTests
     {
         var secret = await CreateAsync(Staff("ann:tea"u8.ToArray()));
         await _services.CreateAsync(Spec(Private), default);
-        var refusal = await Assert.ThrowsAsync<ControlException>(() =>
-            new PayloadControl(_store, _ids, PayloadKind.Secret).RemoveAsync("staff", default)
-        );
+        var refusal = await Assert.ThrowsAsync<ControlException>(() => Secrets.RemoveAsync("staff", default));
         Assert.Contains("in use by the following service: shop", refusal.Message);
 
         var feed = new ProxyFeed(_store.View);
