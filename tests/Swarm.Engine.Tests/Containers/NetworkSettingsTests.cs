@@ -90,13 +90,10 @@ public sealed class NetworkSettingsTests
     [Fact]
     public void Container_that_joins_another_network_namespace_has_no_endpoints() =>
         Assert.Empty(
-            ContainerNetworks
-                .Of(
-                    Request(("one", new EndpointSettings())),
-                    new HostConfig { NetworkMode = "container:" + SampleContainer.Id },
-                    new Networks()
-                )
-                .EndpointsConfig!
+            NetworksOf(
+                Request(("one", new EndpointSettings())),
+                new HostConfig { NetworkMode = "container:" + SampleContainer.Id }
+            ).EndpointsConfig!
         );
 
     public static TheoryData<string, string, EndpointSettings, string> Refused =>

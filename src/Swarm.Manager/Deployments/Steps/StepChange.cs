@@ -11,7 +11,7 @@ namespace Swarm.Manager.Deployments.Steps;
 /// <summary>Gives a service the spec that its step has staged.</summary>
 internal static class StepChange
 {
-    /// <exception cref="Manager.Control.Requests.ControlException">The spec no longer suits the cluster, and nothing was changed.</exception>
+    /// <exception cref="Control.Requests.ControlException">The spec no longer suits the cluster, and nothing was changed.</exception>
     internal static void Apply(DeploymentPass pass, DeploymentStep step)
     {
         var (before, isRollback) = (pass.ServiceOf(step), pass.Deployment.Kind == DeploymentKind.Rollback);
