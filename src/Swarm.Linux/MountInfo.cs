@@ -7,10 +7,13 @@ namespace Swarm.Linux;
 /// <param name="IsShared">Whether mounts below it propagate to its peers.</param>
 public sealed partial record MountInfo(string Root, string Target, string Type, bool IsReadOnly, bool IsShared)
 {
-    public static List<MountInfo> Read() => [.. File.ReadLines("/proc/self/mountinfo").Select(Parse)];
+    public static List<MountInfo> Read() => ParseTable(File.ReadAllText("/proc/self/mountinfo"));
 
     /// <summary>Reads the table of a thread that has entered another mount namespace.</summary>
-    public static List<MountInfo> ReadOfThread() => [.. File.ReadLines("/proc/thread-self/mountinfo").Select(Parse)];
+    public static List<MountInfo> ReadOfThread() => ParseTable(File.ReadAllText("/proc/thread-self/mountinfo"));
+
+    /// <summary>Only a newline ends a line. The kernel does not escape a carriage return.</summary>
+    public static List<MountInfo> ParseTable(string text) => [.. text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(Parse)];
 
     /// <summary>The fields are id, parent, device, root, target, options, optional fields, "-", type, source and options.</summary>
     public static MountInfo Parse(string line)

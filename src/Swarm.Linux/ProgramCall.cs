@@ -19,8 +19,7 @@ public sealed class ProgramCall(ProcessStartInfo info)
     /// <summary>Starts the program, for example in another namespace.</summary>
     public Func<ProcessStartInfo, Process?> Start { get; init; } = Process.Start;
 
-    /// <summary>Whether the program writes to the standard error of this process, which is then not collected.</summary>
-    public bool SharesError { get; init; }
+    public ErrorOutput Errors { get; init; }
 
     /// <summary>The number of characters that are kept of the end of each stream.</summary>
     public int MaxOutput { get; init; } = 64 << 20;
@@ -50,12 +49,18 @@ public sealed class ProgramCall(ProcessStartInfo info)
     /// <exception cref="Win32Exception">The program does not start.</exception>
     public async Task<ProgramResult> RunAsync(CancellationToken cancellation)
     {
-        (info.RedirectStandardInput, info.RedirectStandardOutput, info.RedirectStandardError) = (true, true, !SharesError);
+        (info.RedirectStandardInput, info.RedirectStandardOutput, info.RedirectStandardError) = (true, true, Errors != ErrorOutput.Shared);
         using var process = Start(info) ?? throw new IOException($"{info.FileName} was not started");
+
+        // The process does not close the pipes that have been used.
+        using var inputPipe = process.StandardInput.BaseStream;
+        using var outputPipe = process.StandardOutput;
+        using var errorPipe = info.RedirectStandardError ? process.StandardError : StreamReader.Null;
         try
         {
-            var output = ReadEndAsync(process.StandardOutput, MaxOutput, cancellation);
-            var error = SharesError ? Task.FromResult("") : ReadEndAsync(process.StandardError, MaxOutput, cancellation);
+            var output = ReadEndAsync(outputPipe, MaxOutput, cancellation);
+            var draining = ReadEndAsync(errorPipe, MaxOutput, cancellation);
+            var error = Errors == ErrorOutput.Collected ? draining : Task.FromResult("");
             await Task.WhenAll(output, error, WriteAsync(process.StandardInput, cancellation)).ConfigureAwait(false);
             await process.WaitForExitAsync(cancellation).ConfigureAwait(false);
             return new ProgramResult(process.ExitCode, await output, await error);
@@ -79,6 +84,19 @@ public sealed class ProgramCall(ProcessStartInfo info)
             // The program ended before it read everything. Its status and its output tell why.
         }
     }
+}
+
+/// <summary>What becomes of a program's standard error.</summary>
+public enum ErrorOutput
+{
+    /// <summary>It is read to its end, which also waits for the program's children that keep it open.</summary>
+    Collected,
+
+    /// <summary>It is read only so that the program does not block.</summary>
+    Discarded,
+
+    /// <summary>It is the standard error of this process.</summary>
+    Shared,
 }
 
 public sealed record ProgramResult(int ExitCode, string Output, string Error)

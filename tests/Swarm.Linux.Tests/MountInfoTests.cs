@@ -17,6 +17,10 @@ public sealed class MountInfoTests
         );
 
     [Fact]
+    public void Carriage_return_in_a_path_ends_no_line() =>
+        Assert.Equal("/a\rb", Assert.Single(MountInfo.ParseTable("60 25 0:40 / /a\rb rw - tmpfs tmpfs rw\n")).Target);
+
+    [Fact]
     public void Mount_table_of_this_machine_contains_the_root() =>
         Assert.Contains(MountInfo.Read(), mount => mount is { Target: "/", Root: ['/', ..] });
 }

@@ -35,6 +35,16 @@ public sealed class ProgramCallTests
     }
 
     [Fact]
+    public async Task Child_that_keeps_a_discarded_error_stream_delays_nothing()
+    {
+        var call = new ProgramCall("sh", "-c", "sleep 1000 >/dev/null & echo $!") { Errors = ErrorOutput.Discarded };
+        using var child = Process.GetProcessById(int.Parse((await call.RunAsync(_cancellation)).Output));
+
+        Assert.False(child.HasExited);
+        child.Kill();
+    }
+
+    [Fact]
     public async Task Cancellation_kills_the_program()
     {
         using var stop = new CancellationTokenSource();

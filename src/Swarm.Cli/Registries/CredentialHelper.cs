@@ -12,7 +12,7 @@ internal static class CredentialHelper
     {
         try
         {
-            var call = new ProgramCall($"docker-credential-{helper}", action) { Input = input, SharesError = true };
+            var call = new ProgramCall($"docker-credential-{helper}", action) { Input = input, Errors = ErrorOutput.Shared };
             if (await call.RunAsync(cancellation) is { ExitCode: not 0 } result)
             {
                 throw new CommandException($"docker-credential-{helper} {action} failed: {result.Output.Trim()}");

@@ -92,7 +92,7 @@ internal sealed record InstalledPlugin(string Name, string Path, JsonElement Met
         using var timeout = new CancellationTokenSource(MetadataTimeout);
         try
         {
-            var result = new ProgramCall(path, "docker-cli-plugin-metadata").Run(timeout.Token);
+            var result = new ProgramCall(path, "docker-cli-plugin-metadata") { Errors = ErrorOutput.Discarded }.Run(timeout.Token);
             return result.ExitCode == 0 ? result.Output : throw new IOException($"exit status {result.ExitCode}");
         }
         catch (OperationCanceledException)

@@ -177,7 +177,8 @@ public sealed class DockerCredentials
         using var limit = new CancellationTokenSource(timeout);
         try
         {
-            var result = new ProgramCall($"docker-credential-{helper}", "get") { Input = server }.Run(limit.Token);
+            var call = new ProgramCall($"docker-credential-{helper}", "get") { Input = server, Errors = ErrorOutput.Discarded };
+            var result = call.Run(limit.Token);
 
             // A helper without credentials for the server prints a message and fails.
             if (result.ExitCode != 0)
