@@ -137,6 +137,17 @@ public sealed class StackDeploymentTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData("none", "shop_none")]
+    [InlineData("staff", "none")]
+    public async Task Label_for_users_names_a_secret_with_the_key_none_if_there_is_one(string key, string label)
+    {
+        const string web = "{image: a, network_mode: none, deploy: {labels: {swarm.http: a.test, swarm.http.users: none}}}";
+        _files.With("compose.yaml", $"services: {{web: {web}}}\nsecrets: {{{key}: {{file: ./users}}}}").With("users", "ann:tea");
+        await DeployAsync();
+        Assert.Equal(label, _cluster.Services["shop_web"].Spec!.Labels!["swarm.http.users"]);
+    }
+
     [Fact]
     public async Task External_objects_must_exist()
     {

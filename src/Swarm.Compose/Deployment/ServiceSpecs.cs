@@ -61,9 +61,9 @@ internal sealed class ServiceSpecs(
     )
     {
         const string users = Model.AccessLabels.SiteUsers;
-        if (spec.Labels?.GetValueOrDefault(users) is { } key and not Model.AccessLabels.None)
+        if (spec.Labels?.GetValueOrDefault(users) is { } key && secrets.TryGetValue(key, out var secret))
         {
-            spec = spec with { Labels = new Dictionary<string, string?>(spec.Labels) { [users] = secrets[key].Name } };
+            spec = spec with { Labels = new Dictionary<string, string?>(spec.Labels) { [users] = secret.Name } };
         }
 
         var container = spec.TaskTemplate!.ContainerSpec!;

@@ -24,6 +24,13 @@ public static class AccessRules
             return;
         }
 
+        // A manager that was left out of an upgrade with all daemons stopped has kept its vote. As the leader, it would ignore the labels.
+        var addsLabel = AccessLabels.In(spec).Except(AccessLabels.In(current ?? new())).Any();
+        if (addsLabel && ClusterLevel.Of(view.Nodes.Where(node => node.Manager is not null)).ObstacleTo(ClusterLevel.Oldest) is { } old)
+        {
+            throw ControlException.Invalid($"{old}, which would not limit access: upgrade or demote it first");
+        }
+
         // A deployment or a rollback may have joined these labels with the rest of another spec.
         try
         {
@@ -47,6 +54,12 @@ public static class AccessRules
     {
         var before = current?.Spec ?? new();
         Refuse(view.ProtectionAround(spec, current).RefusalOfChange(spec, before));
+        var dropsLabel = !spec.Annotations.Labels.ContainsKey(AccessLabels.SiteUsers);
+        if (dropsLabel && HasUsersNamedNone(view, before))
+        {
+            Refuse($"the site would lose its users in the secret {AccessLabels.None}: first give it a secret with another name");
+        }
+
         if (AccessLabels.SecretOf(spec) != AccessLabels.SecretOf(before) && DoubtOfUsers(view, spec) is { } doubt)
         {
             Refuse($"label {AccessLabels.SiteUsers}: {doubt}");
@@ -61,6 +74,10 @@ public static class AccessRules
         var others = SiteCatalog.ServicesOf(view).Where(other => other.UniqueName != spec.Annotations.Name && !pruned.Contains(other.Id));
         Refuse(Protection.RefusalOfNeighbours(spec, current ?? new(), others.Select(other => other.Spec)));
     }
+
+    /// <summary>Release 1.4 accepted a secret of users with the name that now ends the protection. Its site must not open.</summary>
+    internal static bool HasUsersNamedNone(StoreView view, ServiceSpec spec) =>
+        AccessLabels.NamesSecret(spec, AccessLabels.None) && view.Secrets.FindByName(AccessLabels.None) is not null;
 
     /// <exception cref="ControlException">400: a site that wants no users would take them from this new secret.</exception>
     internal static void EnsureClosesNoSite(StoreView view, IPayload created)

@@ -104,14 +104,8 @@ public static class SiteCatalog
             _ => false,
         };
 
-    /// <summary>A secret of users may have the name that otherwise ends the protection. Its site must not open.</summary>
     private static SiteGuard? GuardOf(StoreView view, Service service, Site site) =>
-        AccessLabels.NamesSecret(service.Spec, AccessLabels.None) && view.Secrets.FindByName(AccessLabels.None) is not null
-            ? (site.Guard ?? new()) with
-            {
-                UsersSecret = AccessLabels.None,
-            }
-            : site.Guard;
+        AccessRules.HasUsersNamedNone(view, service.Spec) ? (site.Guard ?? new()) with { UsersSecret = AccessLabels.None } : site.Guard;
 
     private static bool IsDrained(Node? node) => node?.Spec.Availability == NodeAvailability.Drain;
 

@@ -98,6 +98,25 @@ public sealed partial class AccessRequestTests
     }
 
     [Fact]
+    public async Task Protection_waits_for_an_old_manager_that_was_left_out_of_an_upgrade()
+    {
+        await CreateAsync(new Node { Id = "w1", Description = Descriptions.TooOld("w1") });
+        await TakeAsync(Office);
+        await CreateAsync(
+            new Node
+            {
+                Id = "m3",
+                Description = Descriptions.TooOld("m3"),
+                Manager = new(),
+            }
+        );
+        await TakeAsync(Office + ";image=2");
+
+        var refusal = await Assert.ThrowsAsync<ControlException>(() => TakeAsync("name=db;" + Limited));
+        Assert.Contains("node m3 still has Swarm 1.3.0", refusal.Message);
+    }
+
+    [Fact]
     public async Task Site_whose_secret_of_users_is_named_none_stays_private()
     {
         var staff = Staff("ann:tea"u8.ToArray());
@@ -106,6 +125,7 @@ public sealed partial class AccessRequestTests
 
         Assert.Single(Assert.Single(new ProxyFeed(_store.View).Current.Sites).Guard!.Users);
         Assert.Contains("is in use", (await Assert.ThrowsAsync<ControlException>(() => Secrets.RemoveAsync("none", default))).Message);
+        Assert.Contains("another name", (await Assert.ThrowsAsync<ControlException>(() => TakeAsync("swarm.http=a.test"))).Message);
     }
 
     [Fact]
