@@ -103,12 +103,8 @@ public sealed class ArrowsTests
     [Theory]
     [MemberData(nameof(Projects))]
     public void Project_shows_its_internals_only_to_tests(string project) =>
-        Assert.Empty(
-            Assembly
-                .Load(project)
-                .GetCustomAttributes<InternalsVisibleToAttribute>()
-                .Select(friend => friend.AssemblyName)
-                .Where(name => !Directory.Exists(Path.Combine(Repository.Root, "tests", name)))
+        Assert.All(Assembly.Load(project).GetCustomAttributes<InternalsVisibleToAttribute>(), friend =>
+            Assert.True(Directory.Exists(Path.Combine(Repository.Root, "tests", friend.AssemblyName)), friend.AssemblyName)
         );
 
     [Fact]

@@ -173,7 +173,13 @@ public sealed class MixedVersionTests
                 Write(ChangeKind.Create, "x1", null, Newer(new Node { Id = "x1" }), TableKind.Node),
             ],
         };
-        byte[] request = [0x40, .. Codec.Serialize(newer)];
+        var forwarded = new ForwardRequest
+        {
+            Changes = newer.Changes,
+            Term = cluster[leader].Leadership.Term,
+            Owners = [TransactionOwner.None],
+        };
+        byte[] request = [0x40, .. Codec.Serialize(forwarded)];
         var answer = Codec.Deserialize<ForwardAnswer>(
             await cluster.Run(cluster[leader].HandleAsync(leader == "a" ? "b" : "a", request, CancellationToken.None))
         );

@@ -45,23 +45,24 @@ public sealed class RefusedRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Follower_that_stops_ends_its_unsent_writes()
+    public async Task Follower_that_stops_ends_its_writes()
     {
         var forwarder = NewForwarder();
         _cluster.Network.Silence("a");
         var waiting = ForwardAsync(forwarder, number: 1);
         await forwarder.DisposeAsync();
 
-        Assert.Null(await waiting);
+        // The outcome is unknown if the write had been sent.
+        Assert.True(await waiting is null or { Status: CommitStatus.Unknown });
         Assert.Null(await ForwardAsync(forwarder, number: 2));
     }
 
     [Fact]
-    public async Task Truncated_response_fails_one_write_and_not_the_next()
+    public async Task Truncated_response_leaves_one_write_in_doubt_and_not_the_next()
     {
         await using var forwarder = NewForwarder();
         _cluster.Network.Attach("a", new Truncating(_cluster["a"]));
-        await Assert.ThrowsAsync<InvalidDataException>(() => ForwardAsync(forwarder, number: 1));
+        Assert.Equal(CommitStatus.Unknown, (await ForwardAsync(forwarder, number: 1))?.Status);
 
         _cluster.Network.Attach("a", _cluster["a"]);
         Assert.True((await ForwardAsync(forwarder, number: 2))?.IsCommitted);
@@ -82,7 +83,7 @@ public sealed class RefusedRequestTests : IAsyncLifetime
         public async Task<ReadOnlyMemory<byte>> HandleAsync(string caller, ReadOnlyMemory<byte> request, CancellationToken cancellation)
         {
             var response = await leader.HandleAsync(caller, request, cancellation);
-            return (RaftKind)request.Span[0] == RaftKind.ReadIndex ? response[..2] : response;
+            return request.Span[0] == Forwarder.CommitKind ? response[..2] : response;
         }
     }
 }
