@@ -49,5 +49,5 @@ public sealed record ClusterLevel(Release Release, Node? Lowest)
         node is { Release: Release.Earlier, LimitsAccess: true } ? Release.V1_4 : node.Release;
 
     private static string TooOld(string machine, string version) =>
-        TerminalText.Printable($"{machine} has Swarm {version}, but this release works only with nodes of {OldestVersion} or newer");
+        TerminalText.Printable($"{machine} has Swarm {version}, which is older than the previous release, {OldestVersion}");
 }

@@ -22,7 +22,7 @@ public sealed class ReleaseCheckTests
     [InlineData("m1 1.2.0 ready")]
     [InlineData("m1 1.4.0 ready", "w1 1.10.2+g1a2b3c4d.dirty00 ready", "w2 99.0.0 ready")]
     [InlineData("m1 1.4.0 ready", "w1 1.3.0 down")]
-    [InlineData("m1 1.4.0 ready", "w1  unknown")]
+    [InlineData("m1 1.4.0 ready", "w1 1.3.0 unknown", "m2  unknown")]
     public void Cluster_in_which_no_old_node_meets_a_new_one_is_upgraded(params string[] nodes) =>
         Assert.Null(ReleaseCheck.RefusalOfCluster([.. nodes.Select(NodeOf)], upgrades: true));
 

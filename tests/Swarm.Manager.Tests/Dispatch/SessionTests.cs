@@ -60,7 +60,7 @@ public sealed class SessionTests
 
         var refusal = await Assert.ThrowsAsync<RpcFault>(() => RegisterAsync(Descriptions.TooOld("web")));
         Assert.Equal((RpcStatus.InvalidArgument, false), (refusal.Status, refusal.IsCallerRemoved));
-        Assert.Matches("^node web has Swarm 1.3.0, .* 1.4 or newer: install this release on that node", refusal.Message);
+        Assert.Matches("^node web has Swarm 1.3.0, .* previous release, 1.4: install this release on that node", refusal.Message);
         time.Advance(ConditionBoard.Delay);
         Assert.Equal("release", Assert.Single(board.Current).Topic);
         Assert.Equal((NodeState.Unknown, "web"), store.View.Nodes.Select(node => (node.Status.State, node.Description.Hostname)).Single());

@@ -36,7 +36,7 @@ public static class RecoverCommand
             new Command("recover", description) { listen, advertise, dryRun, force },
             async (parsed, client, cancellation) =>
             {
-                var report = await InquireAsync(client, cancellation);
+                var report = await InquireAsync(cli, client, cancellation);
                 var refusal = parsed.GetValue(force) ? null : RefusalOf(report);
                 if (parsed.GetValue(dryRun))
                 {
@@ -83,7 +83,7 @@ public static class RecoverCommand
         );
     }
 
-    private static async Task<RecoveryReport> InquireAsync(EngineClient client, CancellationToken cancellation)
+    private static async Task<RecoveryReport> InquireAsync(CliContext cli, EngineClient client, CancellationToken cancellation)
     {
         try
         {
@@ -95,6 +95,11 @@ public static class RecoverCommand
                 IsRemoved: false,
                 [new("", "this node", $"may not ask the others: {refusal.Message}", IsObstacle: true)]
             );
+        }
+        catch (EngineClientException docker) when (docker.Status == HttpStatusCode.NotFound)
+        {
+            await cli.Error.WriteLineAsync("WARNING: the other managers were not asked, because this engine cannot do that");
+            return new RecoveryReport(IsRemoved: false, []);
         }
     }
 

@@ -29,6 +29,6 @@ internal static class ReleaseCheck
     internal static string? RefusalOfNewcomer(string server, string version) =>
         ClusterLevel.RefusalOf(server, version) is { } reason ? $"{reason}. Nothing was changed. Add --upgrade" : null;
 
-    /// <summary>A worker that is down is refused when it returns, and can then be upgraded. A manager has a vote even so.</summary>
-    private static bool TakesPart(Node node) => node.Status?.State != "down" || node.ManagerStatus is not null;
+    /// <summary>A worker without a session is refused when it asks for one, and can be upgraded. A manager has a vote even so.</summary>
+    private static bool TakesPart(Node node) => node.Status?.State is not ("down" or "unknown") || node.ManagerStatus is not null;
 }
