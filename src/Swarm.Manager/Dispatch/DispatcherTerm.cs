@@ -111,7 +111,11 @@ internal sealed class DispatcherTerm
 
         if (request.Conditions is { } conditions)
         {
-            await UpdateAsync(caller, node => node with { Status = node.Status with { Conditions = Checked(conditions) } }, cancellation);
+            await UpdateAsync(
+                caller,
+                node => node with { Status = node.Status with { Conditions = Registration.Checked(conditions) } },
+                cancellation
+            );
         }
 
         if (
@@ -206,8 +210,8 @@ internal sealed class DispatcherTerm
 
         if (_releases.RefusalOf(caller.NodeId, request.Description) is { } refusal)
         {
-            // Users need its name and version, and the managers must know not to give it a vote.
-            await UpdateAsync(caller, node => node with { Description = Printable(request.Description) }, cancellation);
+            // Users need its name and version, and a request for a vote is checked against them.
+            await UpdateAsync(caller, node => Registration.Described(node, request), cancellation);
             throw refusal;
         }
 
@@ -216,7 +220,7 @@ internal sealed class DispatcherTerm
         using var alive = CancellationTokenSource.CreateLinkedTokenSource(cancellation, session.Ended, _leading);
         try
         {
-            await RegisterAsync(caller, request, alive.Token);
+            await UpdateAsync(caller, node => Registration.Accepted(_store.View, node, request), alive.Token);
             await _attachments.ReplaceAsync(caller.NodeId, request.Attachments, alive.Token);
 
             // Only a registered session makes its node ready again.
@@ -270,59 +274,6 @@ internal sealed class DispatcherTerm
             return false;
         }
     }
-
-    /// <summary>
-    /// Marks the node as ready and updates its description. Its role comes from the record, not from a certificate that
-    /// may be older.
-    /// </summary>
-    private Task RegisterAsync(NodeIdentity caller, SessionRequest request, CancellationToken cancellation) =>
-        UpdateAsync(
-            caller,
-            node =>
-                node with
-                {
-                    Description = Printable(request.Description),
-                    Status = new NodeStatus
-                    {
-                        State = request.IsShuttingDown ? NodeState.Disconnected : NodeState.Ready,
-                        Message = request.IsShuttingDown ? "the machine is shutting down" : "",
-                        Address = HostOf(request.Address),
-                        RpcAddress = request.Address,
-                        DataPathAddress = request.DataPathAddress,
-                        Conditions = Checked(request.Conditions),
-                        Since = node.Status.State == NodeState.Down ? _store.View.Now : node.Status.Since,
-                        IsFlapping = node.Status.IsFlapping && !HadOnlyToReconnect(node),
-                        WasAwaited = node.Status.State == NodeState.Down ? node.Status.IsAwaited : node.Status.WasAwaited,
-                        EndedContainers = EndedContainers(node, request),
-                    },
-                },
-            cancellation
-        );
-
-    /// <summary>A worker chooses its host name, and many commands print it.</summary>
-    private static NodeDescription Printable(NodeDescription description) =>
-        description with
-        {
-            Hostname = TerminalText.Printable(description.Hostname),
-        };
-
-    private bool HadOnlyToReconnect(Node node) =>
-        node.Status.State == NodeState.Down && _store.View.Now - node.Status.Since < NodeHealth.ReconnectTime;
-
-    /// <summary>These are stored with the node's return, so that no decision in between takes a dead task for a live one.</summary>
-    private ImmutableArray<string> EndedContainers(Node node, SessionRequest request)
-    {
-        var believed = _store
-            .View.TasksOnNode(node.Id)
-            .Where(task => task is { Status.State: TaskState.Starting or TaskState.Running, Spec.Attached: null })
-            .Select(task => task.Status.Container?.ContainerId)
-            .OfType<string>();
-        return request.RunningContainers is { } running ? [.. believed.Except(running)] : [];
-    }
-
-    /// <summary>A worker chooses the number and the texts of its conditions.</summary>
-    private static ImmutableArray<Condition> Checked(ImmutableArray<Condition> reported) =>
-        reported.IsDefault ? [] : [.. reported.OfType<Condition>().Take(Condition.MaxPerNode).Select(condition => condition.Printable())];
 
     /// <summary>A worker chooses the names, so only those count that the leader has asked for.</summary>
     private Node WithVolumes(Node node, ImmutableArray<string> names)
@@ -393,10 +344,4 @@ internal sealed class DispatcherTerm
         {
             IsCallerRemoved = RemovedNodes.Contains(_store.View, caller.NodeId),
         };
-
-    private static string HostOf(string address)
-    {
-        var colon = address.LastIndexOf(':');
-        return (colon < 0 ? address : address[..colon]).Trim('[', ']');
-    }
 }

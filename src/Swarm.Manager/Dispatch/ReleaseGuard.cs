@@ -10,8 +10,8 @@ internal sealed class ReleaseGuard(ConditionBoard conditions)
         Remedy = "install this release on that node, or remove the node";
 
     /// <summary>
-    /// Returns the refusal of a node, or <c>null</c>. After its status, the agents of all releases keep their tasks, show the message
-    /// and try again. After most others, they would hide it, or take themselves for removed or cloned.
+    /// Returns the refusal of a node, or <c>null</c>. With this status, the agents of all releases keep their tasks, show the message
+    /// and try again. With most others, they would hide the message, or conclude that they were removed or cloned.
     /// </summary>
     internal RpcFault? RefusalOf(string nodeId, NodeDescription description)
     {
