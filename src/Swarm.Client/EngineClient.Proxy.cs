@@ -24,7 +24,10 @@ public sealed partial class EngineClient
         const string label = "swarm.ingress.allow";
         if (specs.Any(spec => spec.Labels?.ContainsKey(label) == true) && !await LimitsAccessAsync(cancellation))
         {
-            throw new EngineClientException(HttpStatusCode.NotImplemented, $"this engine would ignore the label {label}: upgrade it");
+            throw new EngineClientException(
+                HttpStatusCode.NotImplemented,
+                $"this engine would ignore the label {label}: use Swarm's daemon"
+            );
         }
     }
 

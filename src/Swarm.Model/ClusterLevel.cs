@@ -44,7 +44,7 @@ public sealed record ClusterLevel(Release Release, Node? Lowest)
     public string? ObstacleTo(Release needed) =>
         Release < needed ? $"node {Lowest!.Description.Hostname} still has Swarm {Lowest.Description.EngineVersion}" : null;
 
-    /// <summary>Release 1.4 names no release, and is known by the last flag that it introduced.</summary>
+    /// <summary>A node of 1.4 names no release, and is known by the last flag that 1.4 introduced.</summary>
     private static Release ReleaseOf(NodeDescription node) =>
         node is { Release: Release.Earlier, LimitsAccess: true } ? Release.V1_4 : node.Release;
 

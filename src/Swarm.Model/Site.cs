@@ -50,7 +50,7 @@ public sealed record Site : VersionedRecord
     [IgnoreMember]
     public IEnumerable<SiteAddress> AllAddresses => Addresses.Concat(Redirects);
 
-    /// <summary>Restores the service of a private site, which leaders of release 1.4 send in its guard.</summary>
+    /// <summary>Restores the service of a private site, which leaders of release 1.4 send in its guard. It is deleted in 1.6.</summary>
     public Site Revealed() => Guard is { ServiceId: [_, ..] id } ? this with { ServiceId = id } : this;
 
     /// <summary>The route to the tasks of the current revision.</summary>

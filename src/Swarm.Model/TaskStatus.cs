@@ -80,7 +80,7 @@ public sealed record ContainerStatus : VersionedRecord
     [Key(2)]
     public int ExitCode { get; init; }
 
-    /// <summary>For older leaders, which do not know <see cref="Storage"/>: the targets of its local paths, one in each line.</summary>
+    /// <summary>The targets of its local paths, one in each line. Nodes send it for leaders of 1.4, and no longer in 1.6.</summary>
     [Key(3)]
     public string LocalBinds { get; init; } = "";
 

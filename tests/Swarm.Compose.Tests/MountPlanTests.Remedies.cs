@@ -66,7 +66,7 @@ public sealed partial class MountPlanTests
     public void Other_engine_takes_only_a_path_of_the_nodes()
     {
         _isOtherEngine = true;
-        Refuses("./conf:/t:ro", "upgrade it, or write a path that the nodes have");
+        Refuses("./conf:/t:ro", "write a path that the nodes have");
         Accepts("/srv/conf:/t:ro", "bind /srv/conf /t");
         _isOtherEngine = false;
         Accepts("./conf:/t:ro", Copy);

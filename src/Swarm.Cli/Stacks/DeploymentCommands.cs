@@ -108,7 +108,7 @@ internal static class DeploymentCommands
         }
 
         var history = await engine.TryDeploymentsAsync(stack, call.Cancellation)
-            ?? throw new CommandException("this engine records no deployments: upgrade it");
+            ?? throw new CommandException("this engine records no deployments: that needs Swarm's daemon");
         return history.Deployments;
     }
 

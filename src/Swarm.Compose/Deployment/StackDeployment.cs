@@ -107,7 +107,7 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
     {
         var plan = await StackPlan.MakeAsync(client, stack, options, cancellation);
         var changes = (await plan.CheckAsync(client, await SpecsAsync(plan, cancellation), cancellation)).Check?.Services
-            ?? throw new ComposeException("this engine cannot do a dry run: upgrade it");
+            ?? throw new ComposeException("this engine cannot do a dry run: that needs Swarm's daemon");
         await ReportAsync(plan, namesRules: true, cancellation);
         changes.SelectMany(change => change.Warnings, (change, warning) => $"{change.Name}: {warning}").ToList().ForEach(Warn);
         plan.Project?.Uploads.ForEach(upload => say($"Would send {TextOf(upload, upload.Open(cancellation).Size)}"));

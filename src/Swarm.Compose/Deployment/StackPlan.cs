@@ -104,7 +104,7 @@ internal sealed record StackPlan(
             && services.Find(spec => spec.TaskTemplate!.ContainerSpec!.Labels?.ContainsKey(Model.ProjectLabels.Ports) == true) is { } open
         )
         {
-            throw new ComposeException($"this engine would open the private ports of {open.Name} to all: upgrade it, or remove them");
+            throw new ComposeException($"this engine would open the private ports of {open.Name} to all: remove them");
         }
 
         Project?.Review(check?.Services ?? []);

@@ -20,7 +20,7 @@ public sealed class StackVolumes(EngineClient client, string stack, IReadOnlyLis
         var services = await client.ServicesAsync(cancellation, StackDeployment.StackFilter(stack));
         if (await client.StackRecordsAsync(new(stack, []), cancellation) is not { } records)
         {
-            throw new ComposeException("this engine cannot remove the volumes of other nodes: upgrade it, or use `volume rm` on each node");
+            throw new ComposeException("this engine cannot remove the volumes of other nodes: use `volume rm` on each node");
         }
 
         return new(client, stack, [.. services.Select(service => service.Spec!), .. records.Removed], records);

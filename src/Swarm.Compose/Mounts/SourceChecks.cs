@@ -20,7 +20,7 @@ internal sealed class SourceChecks(StackState state, IReadOnlyList<ProjectSource
         }
         else if (state.Survey.Nodes.Length == 0)
         {
-            remarks.Refuse(use, $"this engine cannot pass {path} on to its nodes: upgrade it, or write a path that the nodes have");
+            remarks.Refuse(use, $"this engine cannot pass {path} on to its nodes: write a path that the nodes have");
         }
         else if (mustExist && !source.Here.Exists && !state.IsKnown(source.Home.Name))
         {

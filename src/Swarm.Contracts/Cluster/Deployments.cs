@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Swarm.Api.Wire;
 
 /// <summary>The response to GET /swarm/stacks/NAME/deployments.</summary>
-/// <param name="IsRecording">Always true. Clients of release 1.4 record no deployment without it.</param>
+/// <param name="IsRecording">Always true, for clients of 1.4, which otherwise record no deployment. It is deleted in 1.6.</param>
 /// <param name="Deployments">Oldest first.</param>
 public sealed record DeploymentHistory(bool IsRecording, DeploymentInfo[] Deployments);
 

@@ -31,7 +31,7 @@ public sealed record StackRecords(
     bool WaitsForVolumes
 )
 {
-    /// <summary>Whether the engine takes data as a stream. Managers always say so, because clients of release 1.4 need it.</summary>
+    /// <summary>Whether the engine takes data as a stream. Managers always say so, for clients of 1.4. It is deleted in 1.6.</summary>
     public bool TakesData { get; init; }
 
     /// <summary>The paths outside their projects to which the services of other stacks write.</summary>

@@ -61,7 +61,7 @@ public sealed record SessionRequest
     [Key(1)]
     public string Address { get; init; } = "";
 
-    /// <summary>Always true. Without it, managers of release 1.4 ignore <see cref="Attachments"/> and await no acknowledgement.</summary>
+    /// <summary>Always true, for managers of 1.4, which otherwise ignore <see cref="Attachments"/>. Release 1.6 leaves it out.</summary>
     [Key(2)]
     public bool HasNetworks { get; init; }
 

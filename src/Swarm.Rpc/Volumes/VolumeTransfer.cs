@@ -60,7 +60,7 @@ public sealed record OfferedVolume
     [Key(3)]
     public string IdMap { get; init; } = "";
 
-    /// <summary>Always true. Managers of release 1.4 take no standby from a node without it.</summary>
+    /// <summary>Always true, for managers of 1.4, which otherwise take no standby from the node. Release 1.6 leaves it out.</summary>
     [Key(4)]
     public bool CanFreeze { get; init; }
 }

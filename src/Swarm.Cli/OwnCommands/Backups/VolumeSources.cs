@@ -79,6 +79,8 @@ internal sealed class VolumeSources(EngineClient client, TextWriter warnings)
             HasDriverOptions = copy?.HasDriverOptions == true,
             IsAnonymous = first.Kind == "anonymous volume",
             MayBeGone = mayBeGone,
+
+            // A manager of 1.4 names no node. This check is deleted in 1.6.
             Obstacle = first.NodeID is null ? "the manager is of an earlier version, which cannot save it: upgrade the cluster" : null,
         };
     }
