@@ -28,6 +28,7 @@ internal sealed class Containers(string hostname) : ITaskExecutor, INodeNetworks
             {
                 Release = ClusterLevel.Current,
                 Hostname = hostname,
+                EngineVersion = "1.5.0",
                 Platform = new Platform { Architecture = "x86_64", Os = "linux" },
                 Resources = new Resources { NanoCpus = 4_000_000_000, MemoryBytes = 8L << 30 },
             }
