@@ -103,7 +103,7 @@ public sealed partial class ManagerLoops(
         };
         return Task.WhenAll([
             term.RunAsync(new OrchestrationLoop(random)),
-            term.RunAsync(new DeploymentLoop(new(random))),
+            term.RunAsync(new DeploymentLoop(new(random), loggers.CreateLogger<DeploymentLoop>())),
             term.RunAsync(new AllocationLoop(random)),
             term.RunAsync(new SchedulingLoop()),
             term.RunAsync(new BindHomeLoop()),

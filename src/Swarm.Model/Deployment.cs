@@ -153,6 +153,10 @@ public sealed record DeploymentStep : VersionedRecord
     /// <summary>Whether the service has received the staged spec.</summary>
     [Key(15)]
     public bool HasBegun { get; init; }
+
+    /// <summary>Whether it waits for something that <see cref="Text"/> names. Otherwise a waiting step begins in the next round.</summary>
+    [Key(16)]
+    public bool IsBlocked { get; init; }
 }
 
 public enum StepAction : byte

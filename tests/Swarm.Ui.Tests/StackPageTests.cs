@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Deployments.Steps;
 using Swarm.Manager.Loops;
@@ -43,7 +44,11 @@ public sealed class StackPageTests
             Task = new() { Container = new() { Image = image } },
         };
         var deployment = await _page.Services.Deployments.DeployAsync(new("shop", [spec]) { Message = message }, default);
-        var (view, loop, batch) = (_page.Store.View, new DeploymentLoop(new(new Random(1))), new ChangeBatch(StoreTransaction.MaxChanges));
+        var (view, loop, batch) = (
+            _page.Store.View,
+            new DeploymentLoop(new(new Random(1)), NullLogger.Instance),
+            new ChangeBatch(StoreTransaction.MaxChanges)
+        );
         loop.Reset(view, TimeSpan.Zero);
         loop.Decide(view, batch, view.Now, TimeSpan.Zero);
         Assert.True((await _page.Store.CommitAsync(batch.Transaction, default)).IsCommitted);

@@ -28,9 +28,6 @@ public static class DeploymentPlan
     internal static bool NeedsTasks(StoreView view, Service service, ServiceSpec spec) =>
         service.Job is null && (SpecChanges.MakeRevision(service.Spec, spec) || IsTriedAgain(view, service));
 
-    internal static bool HasOldTasks(StoreView view, Service service) =>
-        view.TasksOfService(service.Id).Where(task => task.DesiredState <= TaskState.Running).Any(new SpecDrift(view, service).HasDrifted);
-
     /// <summary>A restart while the client was at work is not taken back, which would be another.</summary>
     internal static ServiceSpec WithRestartsOf(Service service, ServiceSpec spec) =>
         spec with
@@ -67,7 +64,7 @@ public static class DeploymentPlan
     /// <summary>Its update has failed in some slots or in all, or its tasks have never got past their dependencies.</summary>
     private static bool IsTriedAgain(StoreView view, Service service) =>
         service.Update is { Kind: not UpdateKind.Rebalance, Phase: UpdatePhase.Paused }
-        || (service.Update is { Phase: UpdatePhase.Completed, FailedSlots: [_, ..] } && HasOldTasks(view, service))
+        || (service.Update is { Phase: UpdatePhase.Completed, FailedSlots: [_, ..] } && StoredFacts.HasOldTasks(view, service))
         || DependencyGate.Reason(view, service) is not null;
 
     private static StepAction OfJob(StoreView view, Service job, bool stopsJobs)

@@ -6,6 +6,11 @@ namespace Swarm.Manager.Deployments.Records;
 /// <summary>Makes the steps of a deployment.</summary>
 internal static class StepSpecs
 {
+    /// <summary>Returns whether the service has the release of this revision. A restart is no other release.</summary>
+    internal static bool HasRelease(Service service, int revision) =>
+        service.History.Current == revision
+        || (RevisionArchive.SpecOf(service, revision) is { } given && !SpecParts.IsOtherRelease(given, service.Spec));
+
     /// <summary>Returns a step that leaves a service's spec as it is.</summary>
     internal static DeploymentStep Of(Service service, StepAction action) =>
         new()

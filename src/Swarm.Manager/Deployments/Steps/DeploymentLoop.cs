@@ -1,19 +1,22 @@
+using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
 using Swarm.Manager.Control;
 using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Loops;
 using Swarm.Model;
+using Swarm.Model.Convergence;
 using Swarm.Store;
 
 namespace Swarm.Manager.Deployments.Steps;
 
 /// <summary>Carries out the running deployment of each stack, and deletes the history of a stack that was removed.</summary>
-internal sealed class DeploymentLoop(IdSource ids) : ControlLoop
+internal sealed partial class DeploymentLoop(IdSource ids, ILogger logger) : ControlLoop
 {
     /// <summary>The limits of <see cref="Patience"/> are this exact.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     /// <summary>The clocks of the steps of each stack's running deployment.</summary>
-    private readonly Dictionary<string, (string Key, Dictionary<string, Patience> Clocks)> _running = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (string Key, ImmutableDictionary<string, Patience> Clocks)> _running = new(StringComparer.Ordinal);
 
     internal override string Name => "deployments";
 
@@ -51,7 +54,7 @@ internal sealed class DeploymentLoop(IdSource ids) : ControlLoop
 
         if (!_running.TryGetValue(key, out var known) || known.Key != deployment.Key)
         {
-            _running[key] = known = (deployment.Key, []);
+            _running[key] = known = (deployment.Key, ImmutableDictionary<string, Patience>.Empty);
         }
 
         // Two stacks could write the same record, or take the same port. The commit marks this one again.
@@ -61,9 +64,10 @@ internal sealed class DeploymentLoop(IdSource ids) : ControlLoop
         }
 
         // The records of the deployment and of the cluster need room too.
-        var pass = new DeploymentPass(view, deployment, known.Clocks, batch.Room - 2, now) { Ids = ids };
-        DeploymentRules.Apply(pass);
-        pass.WriteTo(batch);
-        MarkWithin(key, pass.NextLook is { } next && next - now < Interval ? next - now : Interval);
+        var result = Round.Of(new(view, deployment, batch.Room - 2, ids, now) { Clocks = known.Clocks });
+        DeploymentWrites.Add(result, batch);
+        _running[key] = known with { Clocks = result.Clocks };
+        result.Taken.ForEach(taken => LogTransition(key, deployment.Number, taken.Step.Name, taken.Step.State, taken.Event));
+        MarkWithin(key, result.NextLook is { } next && next - now < Interval ? next - now : Interval);
     }
 }

@@ -11,82 +11,89 @@ namespace Swarm.Manager.Deployments.Steps;
 /// <summary>Gives a service the spec that its step has staged.</summary>
 internal static class StepChange
 {
-    /// <exception cref="Control.Requests.ControlException">The spec no longer suits the cluster, and nothing was changed.</exception>
-    internal static void Apply(DeploymentPass pass, DeploymentStep step)
+    /// <exception cref="Control.Requests.ControlException">The spec no longer suits the cluster.</exception>
+    internal static Draft Apply(Draft draft, DeploymentStep step)
     {
-        var (before, isRollback) = (pass.ServiceOf(step), pass.Deployment.Kind == DeploymentKind.Rollback);
-        var after = before is null ? Created(pass, step.Staged!) : Changed(pass, step, before);
-        if (step.IsJob && !isRollback)
+        var before = draft.ServiceOf(step);
+        var after = before is null ? Created(draft, step.Staged!) : Changed(draft, step, before);
+        if (before is null)
         {
-            var run = after.Job! with { Iteration = before?.Job!.Iteration + 1 ?? 0, LastExecution = pass.Now };
-
-            // A task of a stopped run may only now reach its node.
-            var wasStopped = before?.Job is { IsHeld: true, LetsTasksFinish: false };
-            after = after with { Job = run with { IsHeld = false, LetsTasksFinish = !wasStopped, IsDeployed = true } };
+            draft = Inheritance.VolumesOf(draft.View, after).Aggregate(draft, (current, volume) => current.Writing(volume));
         }
 
-        var from = before is null ? 0 : OriginOf(before, after);
-        if (before is { Job: null } && from == before.History.Current && DependencyGate.Reason(pass.View, before) is not null)
+        if (step.IsJob && draft.Deployment.Kind != DeploymentKind.Rollback)
         {
-            // A revision whose job has never succeeded is no way back, not even for a new replica.
+            after = after with { Job = NextRun(before?.Job, after.Job!, draft.Now) };
+        }
+
+        // A revision whose job has never succeeded is no way back, not even for a new replica.
+        var from = before is null ? 0 : OriginOf(before, after);
+        var leavesCurrent = before is { Job: null } && from == before.History.Current;
+        if (leavesCurrent && DependencyGate.Reason(draft.View, before!) is not null)
+        {
             (after, from) = (after with { PreviousSpec = null, History = after.History with { Previous = 0 } }, 0);
         }
 
         // Only what was waited for is admitted.
-        var isAdmitted = !pass.Deployment.IsFirst && !DeploymentPlan.HasNoTasks(after.Spec) && (after.Job is null || step.IsJob);
-        pass.Write(isAdmitted ? DependencyGate.Admitted(after) : after);
-        pass.Set(
-            step with
-            {
-                ServiceId = after.Id,
-                State = isRollback && after.Job is not null ? StepState.Done : StepState.Running,
-                From = from,
-                To = after.History.Current,
-                FromImage = RevisionArchive.SpecOf(after, from)?.Task.Container.Image ?? step.FromImage,
-                HasBegun = true,
-                Staged = null,
-                Text = "",
-            }
-        );
-    }
-
-    private static Service Created(DeploymentPass pass, ServiceSpec spec)
-    {
-        ServiceWrites.EnsureFree(pass.View, spec);
-        var service = ServiceWrites.Created(pass.View, spec, pass.Ids, pass.Deployment.Author);
-        foreach (var volume in Inheritance.VolumesOf(pass.View, service))
+        var startsTasks = !DeploymentPlan.HasNoTasks(after.Spec) && (after.Job is null || step.IsJob);
+        var isAdmitted = startsTasks && !draft.Deployment.IsFirst;
+        var begun = step with
         {
-            pass.Write(volume);
-        }
-
-        return service;
+            ServiceId = after.Id,
+            From = from,
+            To = after.History.Current,
+            FromImage = RevisionArchive.SpecOf(after, from)?.Task.Container.Image ?? step.FromImage,
+            HasBegun = true,
+        };
+        return draft.Writing(isAdmitted ? DependencyGate.Admitted(after) : after).With(begun);
     }
 
-    private static Service Changed(DeploymentPass pass, DeploymentStep step, Service service)
+    private static Service Created(Draft draft, ServiceSpec spec)
+    {
+        ServiceWrites.EnsureFree(draft.View, spec);
+        return ServiceWrites.Created(draft.View, spec, draft.Ids, draft.Deployment.Author);
+    }
+
+    /// <summary>A new iteration keeps an earlier run from counting for this release.</summary>
+    private static JobStatus NextRun(JobStatus? before, JobStatus after, DateTimeOffset now)
+    {
+        // A task of a stopped run may only now reach its node.
+        var wasStopped = before is { IsHeld: true, LetsTasksFinish: false };
+        return after with
+        {
+            Iteration = before?.Iteration + 1 ?? 0,
+            LastExecution = now,
+            IsHeld = false,
+            LetsTasksFinish = !wasStopped,
+            IsDeployed = true,
+        };
+    }
+
+    private static Service Changed(Draft draft, DeploymentStep step, Service service)
     {
         ServiceWrites.EnsureUpdatable(service.Spec, step.Staged!);
         var spec = WithLaterChanges(step, service);
-        if (pass.Deployment.Kind == DeploymentKind.Rollback)
+        if (draft.Deployment.Kind == DeploymentKind.Rollback)
         {
             spec = AccessLabels.Keep(spec, service.Spec);
         }
 
-        if (pass.Deployment.Kind == DeploymentKind.Automatic && service.Job is null)
+        if (draft.Deployment.Kind == DeploymentKind.Automatic && service.Job is null)
         {
-            return UpdateRules.Start(service, new(step.ToImage, spec.Task.Placement.ImagePlatforms), pass.Now);
+            return UpdateRules.Start(service, new(step.ToImage, spec.Task.Placement.ImagePlatforms), draft.Now);
         }
 
-        if (pass.Deployment.Kind == DeploymentKind.Rollback && service.Job is null && step.To != step.From)
+        if (draft.Deployment.Kind == DeploymentKind.Rollback && service.Job is null && step.To != step.From)
         {
             spec = ScaleRule.WithReplicas(spec, service.Spec);
-            RollbackTarget.Check(pass.View, service, spec);
-            return Revisions.Return(service, spec, new() { To = step.To }, pass.Now);
+            RollbackTarget.Check(draft.View, service, spec);
+            return Revisions.Return(service, spec, new() { To = step.To }, draft.Now);
         }
 
         spec = DeploymentPlan.WithRestartsOf(service, spec);
-        return pass.Deployment.Kind == DeploymentKind.Rollback
-            ? ServiceWrites.Restored(pass.View, service, spec, pass.Deployment.Author)
-            : ServiceWrites.Updated(pass.View, service, spec, pass.Deployment.Author);
+        return draft.Deployment.Kind == DeploymentKind.Rollback
+            ? ServiceWrites.Restored(draft.View, service, spec, draft.Deployment.Author)
+            : ServiceWrites.Updated(draft.View, service, spec, draft.Deployment.Author);
     }
 
     /// <summary>

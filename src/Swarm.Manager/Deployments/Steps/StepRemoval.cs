@@ -8,46 +8,47 @@ namespace Swarm.Manager.Deployments.Steps;
 /// <summary>Removes the services that a deployment prunes. Each stays in service for as long as it can.</summary>
 internal static class StepRemoval
 {
+    /// <summary>Returns the removal whose turn has come, or <c>null</c>.</summary>
     /// <param name="due">The steps that could begin now.</param>
-    internal static DeploymentStep? Next(DeploymentPass pass, List<DeploymentStep> due)
+    internal static DeploymentStep? Next(Draft draft, List<DeploymentStep> due)
     {
-        var steps = pass.Deployment.Steps;
-        var waiting = steps.Where(step =>
-            step is { Action: >= StepAction.Remove, State: StepState.Waiting } && pass.Deployment.FailedAt is null
-        );
-        if (steps.All(step => step.Staged is null))
+        if (draft.HasFailed)
         {
-            return steps.Any(step => step.State == StepState.Superseded) ? null : waiting.FirstOrDefault();
+            return null;
         }
 
-        return waiting.FirstOrDefault(step => step.Action == StepAction.MakeWay && due.Exists(next => IsInTheWay(pass, step, next)));
+        var waiting = draft.Steps.Where(step => step is { Action: >= StepAction.Remove, State: StepState.Waiting });
+        var haveAllBegun = draft.Steps.All(step => step.Staged is null);
+        if (haveAllBegun)
+        {
+            return draft.Steps.Any(step => step.State == StepState.Superseded) ? null : waiting.FirstOrDefault();
+        }
+
+        return waiting.FirstOrDefault(step => step.Action == StepAction.MakeWay && due.Exists(next => IsInTheWay(draft, step, next)));
     }
 
-    internal static void Apply(DeploymentPass pass, DeploymentStep step)
+    internal static Draft Apply(Draft draft, DeploymentStep step)
     {
-        pass.Set(step with { State = StepState.Done, Text = "" });
-        if (pass.ServiceOf(step) is not { } service)
+        if (draft.ServiceOf(step) is not { } service)
         {
-            return;
+            return draft;
         }
 
-        if (RemovedServices.After(pass.View, service) is { } cluster)
+        if (RemovedServices.After(draft.View, service) is { } cluster)
         {
-            pass.Write(cluster);
+            draft = draft.Writing(cluster);
         }
 
-        foreach (var removed in pass.View.RunsOf(service.Id).Where(run => !run.PendingDelete).Append(service))
-        {
-            pass.Write(removed with { PendingDelete = true });
-        }
+        var removed = draft.View.RunsOf(service.Id).Where(run => !run.PendingDelete).Append(service);
+        return removed.Aggregate(draft, (current, one) => current.Writing(one with { PendingDelete = true }));
     }
 
     /// <summary>Returns whether the next step may take over the data of a pruned service, or needs its port or site.</summary>
-    private static bool IsInTheWay(DeploymentPass pass, DeploymentStep pruned, DeploymentStep next)
+    private static bool IsInTheWay(Draft draft, DeploymentStep pruned, DeploymentStep next)
     {
-        var present = pass.ServiceOf(next);
+        var present = draft.ServiceOf(next);
         var gained = SourcesOf(next.Staged).Except(SourcesOf(present?.Spec));
-        var hasData = pass.ServiceOf(pruned)?.Spec is { } old && (SourcesOf(old).Any() || MountClass.IsSingle(old));
+        var hasData = draft.ServiceOf(pruned)?.Spec is { } old && (SourcesOf(old).Any() || MountClass.IsSingle(old));
         if (hasData && gained.Any())
         {
             return true;
@@ -55,7 +56,7 @@ internal static class StepRemoval
 
         try
         {
-            References.Check(pass.View, next.Staged!, present?.Id);
+            References.Check(draft.View, next.Staged!, present?.Id);
             return false;
         }
         catch (ControlException)

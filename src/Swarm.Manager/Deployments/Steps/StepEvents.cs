@@ -1,0 +1,103 @@
+using Swarm.Manager.Deployments.Records;
+using Swarm.Manager.Features.Dependencies;
+using Swarm.Model;
+using Swarm.Model.Convergence;
+
+namespace Swarm.Manager.Deployments.Steps;
+
+/// <summary>Turns what it sees of a step that is under way into one event.</summary>
+internal static class StepEvents
+{
+    internal static Observation Of(Draft draft, DeploymentStep step)
+    {
+        if (draft.ServiceOf(step) is not { } service)
+        {
+            return new(StepEvent.Overtaken, "it was removed before it converged");
+        }
+
+        if (LeavesRelease(step, service))
+        {
+            return OfRollback(draft, step, service);
+        }
+
+        if (!StepSpecs.HasRelease(service, step.To))
+        {
+            return new(StepEvent.Overtaken, "another command has given it another release");
+        }
+
+        // Only the services of a first deployment exist before their dependencies are met.
+        if (DependencyGate.FirstUnmet(draft.View, service) is { } dependency)
+        {
+            var reason = DependencyGate.Unmet(draft.View, dependency)!;
+            return draft.HasFailed ? new(StepEvent.Stranded, reason) : TurnEvents.Waits(draft, step, service.Spec, dependency, reason);
+        }
+
+        return OfConvergence(draft, step, service);
+    }
+
+    /// <summary>Returns whether the service rolls back from the step's release. The step of a stack's rollback goes to its release.</summary>
+    private static bool LeavesRelease(DeploymentStep step, Service service)
+    {
+        if (service.Update is not { Kind: UpdateKind.Rollback } rollback)
+        {
+            return false;
+        }
+
+        var hasJustLeft = rollback.From == step.To && rollback.To != step.To;
+        return hasJustLeft || step.State == StepState.RollingBack;
+    }
+
+    private static Observation OfRollback(Draft draft, DeploymentStep step, Service service)
+    {
+        var rollback = service.Update!;
+        if (rollback.Phase == UpdatePhase.Completed)
+        {
+            var isManual = rollback.Cause == UpdateCause.None;
+            return new(
+                StepEvent.RollbackCompleted,
+                isManual ? "manually requested rollback" : $"update rolled back due to {rollback.CauseText}"
+            );
+        }
+
+        // The time that the update has lost does not count against its rollback.
+        var verdict = Judge(draft, service, step.State == StepState.RollingBack ? draft.ClockOf(step) : null);
+        var isStuck = verdict.Standing is Standing.Stuck or Standing.Halted;
+        return new(isStuck ? StepEvent.RollbackStuck : StepEvent.ServiceRollsBack, service.UpdateStatus!.Message) { Clock = verdict.Clock };
+    }
+
+    private static Observation OfConvergence(Draft draft, DeploymentStep step, Service service)
+    {
+        var verdict = Judge(draft, service, draft.ClockOf(step));
+        Observation seen = verdict.Standing switch
+        {
+            Standing.Converged => new(StepEvent.Converged),
+            Standing.Holding => new(StepEvent.CanariesWait, verdict.Reason),
+            Standing.Halted => new(StepEvent.GivenUp, verdict.Reason),
+            Standing.Stuck when !MustFailLast(draft, step) => OfStuck(draft, service, verdict),
+            _ => new(StepEvent.Progressing),
+        };
+        return seen with { Clock = verdict.Clock, NextLook = verdict.SettlesAt };
+    }
+
+    private static Observation OfStuck(Draft draft, Service service, Verdict verdict) =>
+        service.Update switch
+        {
+            // A rollback is better late than never, so it goes on without its deployment.
+            { Kind: UpdateKind.Rollback, Phase: not UpdatePhase.Completed } => new(StepEvent.GivenUp, service.UpdateStatus!.Message),
+            { Kind: UpdateKind.Update, Phase: not UpdatePhase.Completed } => new(
+                draft.HasRoom ? StepEvent.UpdateStuck : StepEvent.Progressing
+            ),
+            _ => new(StepEvent.GivenUp, verdict.Reason) { FailedTaskId = verdict.Progress.FailedTaskId },
+        };
+
+    /// <summary>A service that the deployment does not change must not keep the others from their release.</summary>
+    private static bool MustFailLast(Draft draft, DeploymentStep step)
+    {
+        var changes = draft.Stored.Steps.Where(other => other.Action == StepAction.Apply);
+        return step.Action == StepAction.Watch
+            && changes.Any(other => other is { State: StepState.Running, IsBlocked: false } or { State: StepState.Holding });
+    }
+
+    private static Verdict Judge(Draft draft, Service service, Patience? clock) =>
+        ConvergenceJudge.Judge(StoredFacts.Of(draft.View, service, draft.Now), clock, draft.Now);
+}

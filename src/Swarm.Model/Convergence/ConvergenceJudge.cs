@@ -1,0 +1,100 @@
+namespace Swarm.Model.Convergence;
+
+public enum Standing
+{
+    Progressing,
+
+    /// <summary>Its canaries run, and wait for a user.</summary>
+    Holding,
+    Converged,
+
+    /// <summary>It has made no progress for too long, although the cluster keeps trying.</summary>
+    Stuck,
+
+    /// <summary>Its update is paused, or has given up some slots.</summary>
+    Halted,
+}
+
+/// <param name="Reason">Completes a sentence whose subject is the service, if it is stuck. Otherwise it is the update's message, or empty.</param>
+public sealed record Verdict(Standing Standing, Progress Progress, string Reason = "")
+{
+    /// <summary>The clock for the next look, or <c>null</c> if the time so far does not count.</summary>
+    public Patience? Clock { get; init; }
+
+    /// <summary>The time of the facts at which the service has converged, unless a task fails before.</summary>
+    public DateTimeOffset? SettlesAt { get; init; }
+}
+
+/// <summary>Says whether a service has converged, for deployments and for commands that wait (docs/architecture/deployments.md).</summary>
+public static class ConvergenceJudge
+{
+    /// <param name="clock">That of the previous verdict, or <c>null</c>.</param>
+    /// <param name="now">The time of whoever waits.</param>
+    public static Verdict Judge(ConvergenceFacts facts, Patience? clock, DateTimeOffset now)
+    {
+        var progress = Progress.Of(facts);
+        var (verdict, counted) = facts.Update is { IsUnfinished: true } update
+            ? (OfUpdate(update, progress), ByOrchestrator(update, progress))
+            : (OfTasks(facts, progress), progress);
+        if (verdict.Standing != Standing.Progressing)
+        {
+            return verdict;
+        }
+
+        clock = Patience.After(clock, counted, now);
+        if (clock.ReasonToGiveUp(counted, facts.Limits, now) is not { } problem)
+        {
+            return verdict with { Clock = clock };
+        }
+
+        var reached = $"{progress.Done} out of {progress.Wanted} tasks{(facts.Mode.IsJob() ? " complete" : "")}";
+        return new(Standing.Stuck, progress, $"did not converge ({reached}): {problem}") { Clock = clock };
+    }
+
+    private static Verdict OfUpdate(UpdateFacts update, Progress progress) =>
+        update.Phase switch
+        {
+            UpdatePhase.Paused => new(Standing.Halted, progress, update.Message),
+            UpdatePhase.Holding => new(Standing.Holding, progress, update.Message),
+            _ => new(Standing.Progressing, progress),
+        };
+
+    /// <summary>The orchestrator judges the tasks of an update, and has recorded what it waits for.</summary>
+    private static Progress ByOrchestrator(UpdateFacts update, Progress progress)
+    {
+        var isBlocked =
+            update.Wait
+            is UpdateObstacle.Placement
+                or UpdateObstacle.Node
+                or UpdateObstacle.FailedMove
+                or UpdateObstacle.Retry
+                or UpdateObstacle.Other;
+        return new(progress.Done, progress.Wanted) { Problem = isBlocked ? update.WaitText : null, IsBusy = true };
+    }
+
+    private static Verdict OfTasks(ConvergenceFacts facts, Progress progress)
+    {
+        if (facts.RunsBySchedule)
+        {
+            return new(Standing.Converged, progress);
+        }
+
+        if (!progress.IsComplete)
+        {
+            var hasGivenUpSlots = progress.IsFinal && facts.Update is { HasFailures: true, Phase: UpdatePhase.Completed };
+            return hasGivenUpSlots ? new(Standing.Halted, progress, facts.Update!.Message) : new(Standing.Progressing, progress);
+        }
+
+        // Enough tasks can be right before the update has begun, as after a return to an earlier release.
+        if (facts.IsUpdateDue)
+        {
+            return new(Standing.Progressing, progress);
+        }
+
+        // A task that keeps crashing also runs now and then. An update has watched its tasks, unless it tolerated failures.
+        var wasWatched = facts.Update is { HasFailures: false } update && update.CompletedAt >= progress.DoneAt;
+        var settlesAt = progress.DoneAt + facts.Limits.Monitor;
+        var isSettled = facts.Mode.IsJob() || wasWatched || settlesAt <= facts.Time;
+        return isSettled ? new(Standing.Converged, progress) : new(Standing.Progressing, progress) { SettlesAt = settlesAt };
+    }
+}
