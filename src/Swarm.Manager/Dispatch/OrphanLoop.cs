@@ -6,7 +6,7 @@ namespace Swarm.Manager.Dispatch;
 
 /// <summary>
 /// Marks the tasks of nodes that were removed or are Down for too long as orphaned, because their outcome will never be
-/// reported.
+/// reported. A job keeps waiting for its tasks, because a node that returns would stop an orphan halfway.
 /// </summary>
 internal sealed class OrphanLoop : ControlLoop
 {
@@ -60,7 +60,8 @@ internal sealed class OrphanLoop : ControlLoop
             }
         }
 
-        foreach (var task in view.TasksOnNode(key).Where(task => task.Status.State is >= TaskState.Assigned and <= TaskState.Running))
+        var unfinished = view.TasksOnNode(key).Where(task => task.Status.State is >= TaskState.Assigned and <= TaskState.Running);
+        foreach (var task in unfinished.Where(task => !JobTasks.MayBeRunning(view, task)))
         {
             batch.Update(
                 task with

@@ -26,8 +26,11 @@ public static class NodeHealth
         node.Spec.Availability == NodeAvailability.Drain || node.Status.State == NodeState.Disconnected;
 
     /// <summary>Returns whether nothing of the task is running or reachable, so that its slot is free.</summary>
+    /// <remarks>For a task of a job, being out of reach is not enough.</remarks>
     internal static bool IsStopped(StoreView view, SwarmTask task) =>
-        task.Status.State.IsTerminal() || task.Status.State < TaskState.Assigned || IsLost(view.Nodes.Find(task.NodeId));
+        task.Status.State.IsTerminal()
+        || task.Status.State < TaskState.Assigned
+        || (IsLost(view.Nodes.Find(task.NodeId)) && !JobTasks.MayBeRunning(view, task));
 
     /// <summary>Returns whether the node has said that the task's container has ended, but not yet how.</summary>
     internal static bool HasLost(Node node, SwarmTask task) =>

@@ -24,6 +24,11 @@ internal static class GlobalJob
             }
         }
 
+        if (JobSlots.HasLeftovers(pass))
+        {
+            return;
+        }
+
         var taken = progress.Active.Select(slot => slot.Key).Concat(progress.Complete).Concat(progress.Failed).ToHashSet();
         foreach (var node in pass.View.Nodes)
         {

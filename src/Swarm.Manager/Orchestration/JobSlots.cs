@@ -7,8 +7,8 @@ namespace Swarm.Manager.Orchestration;
 
 /// <summary>
 /// Common rules of both kinds of jobs: each slot runs to completion once. Completed slots are recorded in the store, so
-/// that a new leader does not run them again. If a task completes on a node that was considered lost, it counts, and
-/// its replacement is stopped.
+/// that a new leader does not run them again. No task starts while one that it follows may be running
+/// (<see cref="JobTasks"/>). If a task completes on a node that was given up, it counts, and its replacement is stopped.
 /// </summary>
 internal static class JobSlots
 {
@@ -70,11 +70,12 @@ internal static class JobSlots
 
     /// <summary>
     /// Returns whether a job for which the pass has changed nothing has nothing left to do. A global job waits until each
-    /// node is known to be ready or down, but not for the return of one that is down.
+    /// node is known to be ready or down. It waits for the return of one only if its task may have started there.
     /// </summary>
     internal static bool IsOver(ServicePass pass) =>
         pass.Kept.TrueForAll(slot => pass.Service.Spec.Mode.IsPerNode() && NodeHealth.IsLost(pass.View.Nodes.Find(slot.Key.NodeId)))
         && pass.Slots.Values.All(slot => slot.Tasks.All(pass.IsStopped))
+        && !HasLeftovers(pass)
         && (!pass.Service.Spec.Mode.IsPerNode() || pass.View.Nodes.All(node => node.Status.State is NodeState.Ready or NodeState.Down));
 
     /// <summary>Stops the tasks of a job that is held. The completions of its last iteration stay on record.</summary>
@@ -92,6 +93,11 @@ internal static class JobSlots
     internal static bool AwaitsEarlierRun(ServicePass pass) =>
         pass.Service.Job is not null && pass.Slots.Values.Any(slot => slot.Live.Any(task => pass.IsStale(task) && MayFinish(pass, task)));
 
+    /// <summary>Returns whether a task of an earlier iteration or of a removed slot may be running, so that no slot may begin.</summary>
+    internal static bool HasLeftovers(ServicePass pass) =>
+        pass.View.TasksOfService(pass.Service.Id)
+            .Any(task => (pass.HasDrifted(task) || task.DesiredState == TaskState.Remove) && JobTasks.MayBeRunning(pass.View, task));
+
     /// <summary>Starts a task in a slot. It waits until previous tasks of the slot have stopped.</summary>
     internal static void Start(ServicePass pass, SlotKey key) =>
         pass.Start(key, pass.Slots.TryGetValue(key, out var slot) && !slot.Tasks.All(pass.IsStopped) ? TaskState.Ready : TaskState.Running);
@@ -101,14 +107,15 @@ internal static class JobSlots
     /// until the job runs again.
     /// </summary>
     private static bool IsExhausted(ServicePass pass, Slot slot, List<SwarmTask> current) =>
-        current.TrueForAll(task => task.Status.State >= TaskState.Assigned && pass.IsStopped(task))
+        current.TrueForAll(task => task.Status.State >= TaskState.Assigned)
+        && current.TrueForAll(task => task.DesiredState > TaskState.Running || pass.IsStopped(task))
         && NodeHealth.EndedByItself(current[^1])
         && !RestartRules.Allows(pass.Service.Spec.Task.Restart, current[^1], slot.Tasks);
 
     private static bool MayFinish(ServicePass pass, SwarmTask task) =>
         pass.Service is { Cron: null, Job.LetsTasksFinish: true } && task.DesiredState == TaskState.Running && !pass.IsStopped(task);
 
-    /// <summary>Stops the tasks of earlier iterations. New tasks of their slots wait for them.</summary>
+    /// <summary>Stops the tasks of earlier iterations. The current one begins when all have stopped.</summary>
     private static void StopEarlierIterations(ServicePass pass, Slot slot) => pass.Stop(slot.Live.Where(pass.IsStale), StopReasons.NextRun);
 
     private static void StopOthers(ServicePass pass, List<SwarmTask> current, string reason) =>

@@ -19,6 +19,11 @@ internal static class ReplicatedJob
         }
 
         pass.Kept.AddRange(progress.Active);
+        if (JobSlots.HasLeftovers(pass))
+        {
+            return;
+        }
+
         var taken = progress
             .Active.Select(slot => slot.Key)
             .Concat(progress.Complete)

@@ -34,12 +34,17 @@ internal static class SlotClassifier
             return null;
         }
 
+        var node = facts.View.Nodes.Find(holder.NodeId);
+        if (JobTasks.IsAwaited(facts.View, holder))
+        {
+            return (SlotCondition.Awaited, StopReasons.Silent(node!));
+        }
+
         if (MoveGate.Stops(facts, holder))
         {
             return (SlotCondition.Evicted, StopReasons.VolumeMove);
         }
 
-        var node = facts.View.Nodes.Find(holder.NodeId);
         var eviction = StopReasons.Of(node) ?? facts.MisplacementOf(holder);
         if (node is null || node.Status.State == NodeState.Disconnected || facts.Service.Spec.Mode.IsPerNode())
         {
@@ -77,7 +82,8 @@ internal static class SlotClassifier
 
     private static SlotCondition OnSilentNode(ServiceFacts facts, SwarmTask holder, Node node)
     {
-        if (holder.DesiredState == TaskState.Ready)
+        // A job's task that is not awaited has not started, or an operator has given up its node.
+        if (holder.DesiredState == TaskState.Ready || facts.Service.Spec.Mode.IsJob())
         {
             return SlotCondition.Evicted;
         }

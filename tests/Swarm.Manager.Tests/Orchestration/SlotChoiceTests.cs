@@ -72,6 +72,10 @@ public sealed class SlotChoiceTests
     [InlineData(ServiceMode.ReplicatedJob, "1 a Shutdown Shutdown, 1 b Running Shutdown", "new1Ready")]
     [InlineData(ServiceMode.ReplicatedJob, "1 a Running Running, 1 b Failed Running", "0")]
     [InlineData(ServiceMode.ReplicatedJob, "1 down Assigned Shutdown, 1 b Failed Shutdown", "new2Running")]
+    [InlineData(ServiceMode.ReplicatedJob, "1 down Assigned Running", "0")]
+    [InlineData(ServiceMode.ReplicatedJob, "1 down Ready Ready", "new1Running")]
+    [InlineData(ServiceMode.ReplicatedJob, "1 down Running Shutdown", "new1Ready")]
+    [InlineData(ServiceMode.ReplicatedJob, "1 down Running Remove", "")]
     [InlineData(ServiceMode.GlobalJob, "0 a Failed Shutdown, 0 b Complete Shutdown", "")]
     public void A_job_without_restarts_runs_each_slot_to_one_end(ServiceMode mode, string tasks, string live)
     {
@@ -91,7 +95,8 @@ public sealed class SlotChoiceTests
     [InlineData(ServiceMode.ReplicatedJob, "1 a Complete Running, 2 a Complete Running", NodeState.Suspect, true)]
     [InlineData(ServiceMode.ReplicatedJob, "1 a Complete Running, 2 down Running Running", NodeState.Ready, false)]
     [InlineData(ServiceMode.ReplicatedJob, "1 a Complete Running, 2 a Complete Running, 2 b Running Shutdown", NodeState.Ready, false)]
-    [InlineData(ServiceMode.GlobalJob, "0 a Complete Running, 0 down Running Running", NodeState.Down, true)]
+    [InlineData(ServiceMode.GlobalJob, "0 a Complete Running, 0 down Running Running", NodeState.Down, false)]
+    [InlineData(ServiceMode.GlobalJob, "0 a Complete Running, 0 down Ready Ready", NodeState.Down, true)]
     [InlineData(ServiceMode.GlobalJob, "0 a Complete Running", NodeState.Suspect, false)]
     public void A_scheduled_run_ends_when_nothing_can_follow(ServiceMode mode, string tasks, NodeState other, bool hasEnded)
     {
@@ -105,7 +110,7 @@ public sealed class SlotChoiceTests
     [Theory]
     [InlineData("1 a Assigned Running", "0")]
     [InlineData("1 - Pending Ready", "new1Running")]
-    [InlineData("1 down Running Running, 1 - Pending Ready", "0 new1Ready")]
+    [InlineData("1 down Running Running, 1 - Pending Ready", "0")]
     public void A_change_of_a_job_renews_only_its_tasks_without_a_node(string tasks, string live)
     {
         var spec = new ServiceSpec { Mode = ServiceMode.ReplicatedJob, TotalCompletions = 1 };

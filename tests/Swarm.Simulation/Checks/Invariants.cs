@@ -17,6 +17,7 @@ public sealed class Invariants(SimulatedCluster world)
     private readonly RolloutLaws _rollouts = new(world);
     private readonly ServingLaws _serving = new(world);
     private readonly AttemptLaws _attempts = new(world);
+    private readonly JobLaw _jobs = new(world);
     private readonly Dictionary<string, TimeSpan> _lastDown = new(StringComparer.Ordinal);
     private readonly Dictionary<string, SortedSet<string>> _held = new(StringComparer.Ordinal);
     private TimeSpan _leaderSince;
@@ -46,6 +47,7 @@ public sealed class Invariants(SimulatedCluster world)
     {
         while (_watch.TryRead() is { } commit)
         {
+            _jobs.OnCommit(commit);
             _violations.AddRange(_rollouts.OnCommit(commit));
             _violations.AddRange(_serving.OnCommit(commit));
             _violations.AddRange(_attempts.OnCommit(commit));
@@ -104,6 +106,7 @@ public sealed class Invariants(SimulatedCluster world)
     public void OnStart(string nodeId, SwarmTask task, bool wasStarted)
     {
         Require(!wasStarted, $"task {task.Id} was started a second time on {nodeId}");
+        _violations.AddRange(_jobs.OnStart(nodeId, task));
         var neighbours = world.Machines.Single(one => one.Id == nodeId).Executor.RunningTasks;
         Require(
             task.Spec.Reservations is null || Reservations.Fit(world.Store.View, nodeId, neighbours.Append(task)),

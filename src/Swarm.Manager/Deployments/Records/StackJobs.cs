@@ -30,9 +30,8 @@ internal static class StackJobs
         return jobs;
     }
 
-    /// <summary>Returns whether a task of the job has begun, and has not ended.</summary>
-    internal static bool IsRunning(StoreView view, Service job) =>
-        view.TasksOfService(job.Id).Any(task => task.DesiredState != TaskState.Ready && !NodeHealth.IsStopped(view, task));
+    /// <summary>Returns whether a task of the job may have begun, and is not known to have ended.</summary>
+    internal static bool IsRunning(StoreView view, Service job) => view.TasksOfService(job.Id).Any(task => JobTasks.MayBeRunning(view, task));
 
     /// <summary>Returns the running jobs that a deployment waits for.</summary>
     internal static IEnumerable<Service> InTheWayOf(StoreView view, Deployment deployment) =>

@@ -1,4 +1,5 @@
 using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -80,13 +81,10 @@ public sealed class CronControl(IObjectStore store, TimeProvider time)
             next.Add(after = found);
         }
 
+        var failure = service.Job is not null && CronRuns.LastError(view, service) is { } error ? $"a task failed: {error}" : null;
+        var news = JobTasks.WaitOf(view, service)?.Text ?? failure;
         var runs = (service.Cron?.Runs ?? []).Select(run =>
-            run.State == CronRunState.Running && service.Job is not null && CronRuns.LastError(view, service) is { } error
-                ? run with
-                {
-                    Message = $"a task failed: {error}",
-                }
-                : run
+            run.State == CronRunState.Running && news is not null ? run with { Message = news } : run
         );
         return new CronReport(
             service,

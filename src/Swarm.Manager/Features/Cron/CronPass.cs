@@ -1,3 +1,4 @@
+using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -14,6 +15,9 @@ internal sealed class CronPass
 
     private readonly CronSettings _settings;
 
+    /// <summary>No run can start or replace another while a task of the job may be running on a node that is down.</summary>
+    private readonly JobWait? _wait;
+
     /// <summary>Runs are due by the time of day. They start, end and time out by the store's time.</summary>
     private readonly DateTimeOffset _timeOfDay,
         _now;
@@ -22,6 +26,7 @@ internal sealed class CronPass
     internal CronPass(StoreView view, Service service, CronSettings settings, DateTimeOffset timeOfDay)
     {
         (Service, _settings, _timeOfDay, _now) = (service, settings, timeOfDay, view.Now);
+        _wait = JobTasks.WaitOf(view, service);
         var schedule = $"{settings.Expression} {settings.Zone.Id}";
         if (service.Cron?.Schedule != schedule)
         {
@@ -75,14 +80,15 @@ internal sealed class CronPass
     private CronRun? Queued => Status.Runs.FirstOrDefault(run => run.State == CronRunState.Queued);
 
     /// <summary>Why no run can start now, or <c>null</c>.</summary>
-    private string? Obstacle => Running is null ? CronRuns.ObstacleOf(Service) : "the previous run has not ended";
+    private string? Obstacle => _wait?.Text ?? (Running is null ? CronRuns.ObstacleOf(Service) : "the previous run has not ended");
 
     internal void FollowSchedule()
     {
         if (Running is { } running && running.StartedAt + _settings.Timeout <= _now)
         {
             Service = CronRuns.Stop(Service);
-            End(running, CronRunState.Failed, $"stopped after the timeout of {_settings.Timeout!.Value.TotalSeconds}s");
+            var doubt = _wait is null ? "" : $", but {_wait.Text}";
+            End(running, CronRunState.Failed, $"stopped after the timeout of {_settings.Timeout!.Value.TotalSeconds}s{doubt}");
         }
 
         if (Queued is { } queued && Obstacle is null)
@@ -121,7 +127,7 @@ internal sealed class CronPass
     /// <summary>A service without replicas is meant not to run, and an update that is going on replaces the tasks anyway.</summary>
     private void RequestDue(CronRun due)
     {
-        var isHeldUp = Running is not null || Service.Update?.Phase is UpdatePhase.Paused or UpdatePhase.Holding;
+        var isHeldUp = Running is not null || _wait is not null || Service.Update?.Phase is UpdatePhase.Paused or UpdatePhase.Holding;
         var run = Request(due);
         if (run.State == CronRunState.Skipped)
         {
@@ -148,7 +154,7 @@ internal sealed class CronPass
             return Start(run);
         }
 
-        if (_settings.Overlap == CronOverlap.Replace && Running is { } running)
+        if (_settings.Overlap == CronOverlap.Replace && _wait is null && Running is { } running)
         {
             End(running, CronRunState.Replaced, "the next run was due");
             return Start(run);

@@ -65,7 +65,7 @@ internal sealed class ServiceFailures
             .. OfCrashes(service, slots, now),
             .. OfUpdate(view, service, now),
             .. OfCanaries(service),
-            .. OfSchedule(service),
+            .. OfSchedule(view, service),
         ];
     }
 
@@ -76,6 +76,11 @@ internal sealed class ServiceFailures
         if (isJob && ServiceTrouble.OfSchedule(service) is not null)
         {
             return [Failure.Undecided(key)];
+        }
+
+        if (ServiceTrouble.OfWaitingJob(view, service) is { } wait)
+        {
+            return [new(key, wait.Text, wait.Advice)];
         }
 
         if (slots.Count == 0 && ServiceTrouble.Of(view, service, now) is { } nowhere)
@@ -228,7 +233,7 @@ internal sealed class ServiceFailures
     }
 
     /// <summary>A run that was skipped or replaced gives the one that is going on a minute to succeed.</summary>
-    private static IEnumerable<Failure> OfSchedule(Service service)
+    private static IEnumerable<Failure> OfSchedule(StoreView view, Service service)
     {
         if (ServiceTrouble.OfSchedule(service) is not { } finding)
         {
@@ -238,6 +243,7 @@ internal sealed class ServiceFailures
         var key = new FailureKey("schedule", service.UniqueName!);
         return (service.Cron!.Problem, ServiceTrouble.UnmetRunOf(service)) switch
         {
+            ("", _) when ServiceTrouble.OfWaitingJob(view, service) is { } wait => [new(key, $"scheduled {wait.Text}", wait.Advice)],
             ("", { State: CronRunState.Failed } run) =>
             [
                 new(key, $"the last scheduled run of {key.Subject} failed", finding.Advice, Urgency.Immediate) { Since = run.EndedAt },

@@ -19,7 +19,12 @@ public static class ServiceTrouble
 
     /// <summary>Also covers jobs, schedules and updates.</summary>
     internal static IEnumerable<Finding> AllOf(StoreView view, Service service, DateTimeOffset now) =>
-        new[] { Of(view, service, now), OfSchedule(service) ?? OfJob(view, service, now), OfUpdate(view, service, now) }.OfType<Finding>();
+        new[]
+        {
+            Of(view, service, now),
+            OfWaitingJob(view, service) ?? OfSchedule(service) ?? OfJob(view, service, now),
+            OfUpdate(view, service, now),
+        }.OfType<Finding>();
 
     /// <summary>Returns <c>null</c> for a job, and for a service whose tasks run or have only just been created.</summary>
     internal static Finding? Of(StoreView view, Service service, DateTimeOffset now)
@@ -48,6 +53,12 @@ public static class ServiceTrouble
     }
 
     public static string? TextOf(StoreView view, Service service, DateTimeOffset now) => Of(view, service, now)?.Text;
+
+    /// <summary>Returns <c>null</c> unless the service is a job that waits for a node that is down.</summary>
+    internal static Finding? OfWaitingJob(StoreView view, Service service) =>
+        JobTasks.WaitOf(view, service) is { } wait
+            ? Finding.Failure(Topic, $"job {service.UniqueName} waits: {wait.Cause}", wait.Remedy)
+            : null;
 
     private static Finding? OfJob(StoreView view, Service service, DateTimeOffset now)
     {

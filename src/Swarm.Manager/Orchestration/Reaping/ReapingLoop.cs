@@ -27,6 +27,9 @@ internal sealed class ReapingLoop : ControlLoop
                 case SwarmTask { DesiredState: > TaskState.Running } task when change.New is not null:
                     Mark(task.ServiceId);
                     break;
+                case Service { Job: not null } job when change.New is null:
+                    Mark(job.Id);
+                    break;
                 case Node node when NodeHealth.MattersToTasks(change.Old as Node, change.New as Node):
                     Mark(commit.View.TasksOnNode(node.Id).Select(task => task.ServiceId));
                     break;

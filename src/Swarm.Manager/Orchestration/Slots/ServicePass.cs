@@ -76,7 +76,7 @@ internal sealed class ServicePass(
         }
     }
 
-    internal void Stop(SwarmTask task, string reason) => Write(task.Stopped(reason));
+    internal void Stop(SwarmTask task, string reason) => Write(Stopped(task, reason));
 
     /// <summary>Stops the holder in favour of its successor, which keeps the place until it has a node, unless it is to move.</summary>
     internal void HandOver(Slot slot, string reason)
@@ -112,7 +112,7 @@ internal sealed class ServicePass(
         }
 
         var replacement = KeptPlaces.Inherit(View, NewTask(slot.Key, desired, model), slot.Holder);
-        Batch.Replace(slot.Holder.Stopped(reason), replacement);
+        Batch.Replace(Stopped(slot.Holder, reason), replacement);
         if (slot.Successor is { } next)
         {
             Write(next with { PredecessorId = replacement.Id });
@@ -123,7 +123,7 @@ internal sealed class ServicePass(
     {
         foreach (var task in tasks.Where(task => task.DesiredState < desired))
         {
-            Write(task.Stopped(reason, desired));
+            Write(Stopped(task, reason, desired));
         }
     }
 
@@ -136,6 +136,18 @@ internal sealed class ServicePass(
         {
             Batch.Update(changed);
         }
+    }
+
+    /// <summary>The order to stop would hide that a job's task was never released, and the job would wait for its node in vain.</summary>
+    private SwarmTask Stopped(SwarmTask task, string reason, TaskState desired = TaskState.Shutdown)
+    {
+        var isUnused = task is { DesiredState: TaskState.Ready, Status.State: >= TaskState.Assigned and <= TaskState.Ready };
+        if (isUnused && Service is { Job: not null, Run: null })
+        {
+            return task.Stopped(reason, TaskState.Remove) with { IsWithdrawn = true };
+        }
+
+        return task.Stopped(reason, desired);
     }
 
     private SwarmTask NewTask(SlotKey slot, TaskState desired, SwarmTask? model)

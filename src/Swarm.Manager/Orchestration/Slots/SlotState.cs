@@ -20,7 +20,7 @@ internal enum SlotCondition
     /// <summary>It must stop now, whether or not another task can run.</summary>
     Evicted,
 
-    /// <summary>Its node is down but expected back, or is back and about to report on it. Nothing is decided meanwhile.</summary>
+    /// <summary>Its node is expected back, may still run its job, or is back and about to report. Nothing is decided meanwhile.</summary>
     Awaited,
 
     /// <summary>Its node is down, or keeps going down. It may still run, and keeps the slot until a successor serves.</summary>

@@ -174,7 +174,7 @@ public sealed class CronTests
     }
 
     [Fact]
-    public async Task Global_job_waits_neither_for_a_lost_node_nor_starts_on_one_that_joins_after_the_run()
+    public async Task Global_job_waits_for_a_lost_node_until_it_is_drained_and_starts_on_none_that_joins_after_the_run()
     {
         await _cluster.CreateAsync(LabelledCluster.Spec(ServiceMode.GlobalJob, "app", Hourly, "swarm.cron.overlap=replace"));
         _cluster.Advance(Hour);
@@ -182,6 +182,9 @@ public sealed class CronTests
         Assert.Equal(2, _cluster.Running.Count);
         _cluster.End(TaskState.Complete, task => task.NodeId == "node0");
         _cluster.Loops.Node("node1", node => node with { Status = node.Status with { State = NodeState.Down } });
+        _cluster.Advance(1);
+        Assert.Equal([Replaced, Running], States);
+        _cluster.Loops.Node("node1", node => node with { Spec = node.Spec with { Availability = NodeAvailability.Drain } });
         _cluster.Advance(1);
         Assert.Equal([Replaced, Failed], States);
 

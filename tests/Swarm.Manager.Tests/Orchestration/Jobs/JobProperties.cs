@@ -47,7 +47,6 @@ public sealed class JobProperties
                     {
                         var slots = world
                             .Current.Where(task => task.DesiredState <= TaskState.Running && !task.Status.State.IsTerminal())
-                            .Where(task => !world.IsSilent(task))
                             .Select(task => task.Slot)
                             .ToList();
                         Assert.True(slots.Count <= concurrency, $"{slots.Count} tasks at once, more than {concurrency}\n{world.Log}");
@@ -58,10 +57,7 @@ public sealed class JobProperties
                         Enumerable.Range(1, total).Select(slot => (ulong)slot),
                         world.Complete.Select(task => task.Slot).Distinct().Order()
                     );
-                    Assert.True(
-                        world.Complete.Count() <= total + world.Uncertain,
-                        $"{world.Complete.Count()} completions of {total}\n{world.Log}"
-                    );
+                    Assert.True(world.Complete.Count() == total, $"{world.Complete.Count()} completions of {total}\n{world.Log}");
                 },
                 iter: 150
             );
@@ -82,7 +78,7 @@ public sealed class JobProperties
                         )
                     );
                     Assert.Equal(world.Nodes.Order(), world.Complete.Select(task => task.NodeId).Distinct().Order());
-                    Assert.True(world.Complete.Count() <= nodes + world.Uncertain, world.Log);
+                    Assert.True(world.Complete.Count() == nodes, world.Log);
                 },
                 iter: 150
             );
@@ -128,15 +124,7 @@ public sealed class JobProperties
 
         internal IReadOnlyList<string> Nodes { get; }
 
-        /// <summary>A task on a node that is down keeps its slot beside its successor, until that one runs.</summary>
-        internal bool IsSilent(SwarmTask task) => _cluster.View.Nodes.Find(task.NodeId)?.Status.State == NodeState.Down;
-
         internal string Log => string.Join('\n', _log);
-
-        /// <summary>
-        /// Tasks that were lost with their node while running. They may have completed without being counted.
-        /// </summary>
-        internal int Uncertain { get; private set; }
 
         /// <summary>Tasks of the latest iteration.</summary>
         internal IEnumerable<SwarmTask> Current =>
@@ -187,9 +175,7 @@ public sealed class JobProperties
                     _cluster.Report(running, TaskState.Failed);
                     break;
                 case Event.NodeLost:
-                    var lost = Nodes[step % Nodes.Count];
-                    Uncertain += _cluster.View.TasksOnNode(lost).Count(task => !task.Status.State.IsTerminal());
-                    SetState(lost, NodeState.Down);
+                    SetState(Nodes[step % Nodes.Count], NodeState.Down);
                     break;
                 case Event.NodeReturns:
                     SetState(Nodes[step % Nodes.Count], NodeState.Ready);
