@@ -29,6 +29,7 @@ internal static class ServiceWrites
         References.Check(view, spec, exceptService: null);
         AccessRules.EnsureProtected(view, spec, current: null);
         VolumeSharing.Check(view, spec, current: null);
+        CronSettings.EnsureClearDays(view, spec, current: null);
         var service = new Service
         {
             Id = ids.NextId(),
@@ -44,6 +45,7 @@ internal static class ServiceWrites
         References.Check(view, spec, service.Id);
         AccessRules.EnsureProtected(view, spec, service);
         VolumeSharing.Check(view, spec, service);
+        CronSettings.EnsureClearDays(view, spec, service.Spec);
         return Changed(view, service, spec, author);
     }
 

@@ -110,7 +110,7 @@ internal static class JobSlots
         current.TrueForAll(task => task.Status.State >= TaskState.Assigned)
         && current.TrueForAll(task => task.DesiredState > TaskState.Running || pass.IsStopped(task))
         && NodeHealth.EndedByItself(current[^1])
-        && !RestartRules.Allows(pass.Service.Spec.Task.Restart, current[^1], slot.Tasks);
+        && !RestartRules.Allows(pass.PolicyOf(current[^1]), current[^1], slot.Tasks);
 
     private static bool MayFinish(ServicePass pass, SwarmTask task) =>
         pass.Service is { Cron: null, Job.LetsTasksFinish: true } && task.DesiredState == TaskState.Running && !pass.IsStopped(task);

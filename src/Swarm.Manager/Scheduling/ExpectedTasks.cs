@@ -67,7 +67,7 @@ internal static class ExpectedTasks
             { JobIteration: not null, Status.State: TaskState.Complete } => false,
             { DesiredState: <= TaskState.Running } live => live.Status is { State: TaskState.New, Obstacle: TaskObstacle.None },
             { JobIteration: not null } last when NodeHealth.EndedByItself(last) => RestartRules.Allows(
-                service.Spec.Task.Restart,
+                RestartRules.PolicyOf(service.Spec),
                 last,
                 slot
             ),

@@ -21,7 +21,7 @@ public sealed class ValueFuzzTests(ITestOutputHelper output)
         day → * ¦ L ¦ LW ¦ L-«number» ¦ «number»W ¦ 31 ¦ ?
         weekday → * ¦ MON-FRI ¦ 5L ¦ 1#«number» ¦ H
         cronOption → ↵swarm.cron.timezone=«zone» ¦ ↵swarm.cron.deadline=«duration» ¦ ↵swarm.cron.timeout=«duration»
-          ¦ ↵swarm.cron.history=«number»
+          ¦ ↵swarm.cron.history=«number» ¦ ↵swarm.cron.days=either
         zone → UTC ¦ Europe/Berlin ¦ Europe ¦ ../a ¦ zone.tab
         site → swarm.http=«address»«another*»«siteOption*»
         another → ,«address»

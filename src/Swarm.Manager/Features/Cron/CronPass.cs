@@ -27,7 +27,7 @@ internal sealed class CronPass
     {
         (Service, _settings, _timeOfDay, _now) = (service, settings, timeOfDay, view.Now);
         _wait = JobTasks.WaitOf(view, service);
-        var schedule = $"{settings.Expression} {settings.Zone.Id}";
+        var schedule = $"{settings.Expression} {settings.Zone.Id}{(settings.MatchesEitherDay ? " either" : "")}";
         if (service.Cron?.Schedule != schedule)
         {
             // A new schedule applies from the request that set it.

@@ -20,6 +20,17 @@ internal static class RestartRules
     /// <summary>After this many nodes have rejected a task, the cause is probably its spec.</summary>
     private const int MaxQuickAttempts = 3;
 
+    /// <summary>
+    /// Returns the policy for the tasks of a spec. A scheduled run gets one attempt unless the user asks for more. The condition "any"
+    /// without a limit does not ask: clients fill it in as Docker's default, and compose files have it as `restart: always`.
+    /// </summary>
+    internal static RestartPolicy PolicyOf(ServiceSpec spec)
+    {
+        var isScheduledJob = spec.Mode.IsJob() && spec.Annotations.Labels.ContainsKey(CronLabel.Name);
+        var isDefault = spec.Task.Restart is { Condition: RestartCondition.Any, MaxAttempts: 0 };
+        return isScheduledJob && isDefault ? spec.Task.Restart with { Condition = RestartCondition.None } : spec.Task.Restart;
+    }
+
     /// <summary>Returns whether the slot's last tasks were rejected by a few different nodes, so that another is worth a try.</summary>
     /// <param name="slot">The previous tasks of the slot, oldest first.</param>
     /// <param name="nextNodeId">The node of the next attempt, or <c>null</c> if it is not chosen yet.</param>

@@ -95,7 +95,7 @@ internal class ServiceFacts(StoreView view, Service service, OvercommittedNodes 
         model is not null && HasDrifted(model) ? task.SpecVersion == model.SpecVersion : !HasDrifted(task);
 
     /// <summary>A job's policy can change during a run. A task that keeps an earlier spec also keeps its policy.</summary>
-    internal RestartPolicy PolicyOf(SwarmTask task) => HasDrifted(task) ? task.Spec.Restart : Service.Spec.Task.Restart;
+    internal RestartPolicy PolicyOf(SwarmTask task) => HasDrifted(task) ? task.Spec.Restart : RestartRules.PolicyOf(Service.Spec);
 
     /// <summary>Returns whether the task was created from a spec that differs from the current one.</summary>
     internal bool HasDrifted(SwarmTask task) => _drift.HasDrifted(task);
