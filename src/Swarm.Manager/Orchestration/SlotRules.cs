@@ -124,7 +124,10 @@ internal static class SlotRules
 
         var isFree = slot.Tasks.Where(task => task.DesiredState > TaskState.Running).All(pass.IsStopped);
         var wouldMeetOldTask = budget.IsStopping && !pass.HasDrifted(holder);
-        if (isFree && !wouldMeetOldTask && HasWaited(pass, slot, holder))
+
+        // The job would have to wait for a task that is released on a node that is down.
+        var wouldBeAwaited = pass.Service.Job is not null && pass.View.Nodes.Find(holder.NodeId)?.Status.State == NodeState.Down;
+        if (isFree && !wouldMeetOldTask && !wouldBeAwaited && HasWaited(pass, slot, holder))
         {
             pass.Release(holder);
         }

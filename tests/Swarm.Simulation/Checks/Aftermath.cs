@@ -46,6 +46,11 @@ internal static class Aftermath
             return "is on a drained node";
         }
 
+        if (task.JobIteration is not null && SlotAwaitsNode(view, task))
+        {
+            return null;
+        }
+
         if (task.Spec.Container.Secrets.Any(secret => view.Secrets.Find(secret.Id) is null))
         {
             return "has lost its secret";
@@ -61,6 +66,12 @@ internal static class Aftermath
             service.UpdateStatus?.State is UpdateState.Paused or UpdateState.RollbackPaused || Convergence.HasFailedIn(service, task);
         return hasFailed || task.Spec.Container.Image == service.Spec.Task.Container.Image ? null : "is outdated";
     }
+
+    /// <summary>By law 9, a job waits for a node that is down until an operator gives it up.</summary>
+    private static bool SlotAwaitsNode(StoreView view, SwarmTask task) =>
+        view.TasksOfService(task.ServiceId)
+            .Where(other => other.Slot == task.Slot && other.DesiredState != TaskState.Ready && !other.Status.State.IsTerminal())
+            .Any(other => view.Nodes.Find(other.NodeId) is { Status.State: NodeState.Down, Spec.Availability: not NodeAvailability.Drain });
 
     /// <summary>By law 17, a successor that has crashed is not tried again if its restart policy forbids that.</summary>
     private static bool HasNoAttemptLeft(StoreView view, SwarmTask task)

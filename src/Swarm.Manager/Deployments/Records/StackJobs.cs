@@ -31,7 +31,8 @@ internal static class StackJobs
     }
 
     /// <summary>Returns whether a task of the job may have begun, and is not known to have ended.</summary>
-    internal static bool IsRunning(StoreView view, Service job) => view.TasksOfService(job.Id).Any(task => JobTasks.MayBeRunning(view, task));
+    internal static bool IsRunning(StoreView view, Service job) =>
+        view.TasksOfService(job.Id).Any(task => JobTasks.MayBeRunning(view, task));
 
     /// <summary>Returns the running jobs that a deployment waits for.</summary>
     internal static IEnumerable<Service> InTheWayOf(StoreView view, Deployment deployment) =>

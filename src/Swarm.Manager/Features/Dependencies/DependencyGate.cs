@@ -81,7 +81,7 @@ internal static class DependencyGate
                 task.Status.State is TaskState.Starting or TaskState.Running or TaskState.Complete
             ),
             DependencyCondition.Healthy => present.Exists(task =>
-                task is { Status.IsUp: true, DesiredState: TaskState.Running } && !NodeHealth.IsStopped(view, task)
+                task is { Status.IsUp: true, DesiredState: TaskState.Running } && !NodeHealth.IsLost(view.Nodes.Find(task.NodeId))
             ),
             _ => HasCompleted(service, present),
         };
