@@ -68,7 +68,7 @@ public sealed class CronDefaultsTests
     {
         foreach (var id in _cluster.Loops.View.Nodes.Select(node => node.Id).ToList())
         {
-            _cluster.Loops.Node(id, node => node with { Description = node.Description with { Release = release } });
+            _cluster.Loops.Node(id, node => node with { Description = node.Description with { Release = release, EngineVersion = "1" } });
         }
     }
 }
