@@ -9,10 +9,22 @@ public sealed class ComposeFilesTests : IDisposable
     public void Dispose() => _files.Dispose();
 
     [Fact]
-    public void File_and_its_override_are_found_in_a_parent() =>
+    public void File_is_found_in_a_parent()
+    {
+        File.Delete($"{_files.Root}/docker-compose.override.yml");
         Assert.Equal(
-            ["docker-compose.yml", "docker-compose.override.yml"],
+            ["docker-compose.yml"],
             ComposeFiles.Complete(_files.Options with { WorkingFolder = $"{_files.Root}/src" }).Files.Select(Path.GetFileName)
+        );
+    }
+
+    [Fact]
+    public void Override_that_was_not_named_is_refused_with_both_commands() =>
+        Assert.EndsWith(
+            "  swarm stack deploy -c docker-compose.yml shop\n"
+                + "  swarm stack deploy -c docker-compose.yml -c docker-compose.override.yml shop",
+            Files.ErrorOf(() => ComposeFiles.Complete(_files.Options)),
+            StringComparison.Ordinal
         );
 
     [Fact]

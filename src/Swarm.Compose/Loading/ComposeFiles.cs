@@ -1,6 +1,6 @@
 namespace Swarm.Compose.Loading;
 
-/// <summary>Finds the files of a project as Compose does, if the command line names none.</summary>
+/// <summary>Finds the files of a project if the command line names none. Unlike Compose, it never merges an override file.</summary>
 public static class ComposeFiles
 {
     /// <summary>In order of preference.</summary>
@@ -15,6 +15,7 @@ public static class ComposeFiles
     ];
 
     /// <summary>Adds the compose files and environment files that the options lack. There may be none.</summary>
+    /// <exception cref="ComposeException">No file is named, and there is an override file.</exception>
     public static ComposeOptions Complete(ComposeOptions options)
     {
         if (options.EnvironmentFiles.Count == 0)
@@ -38,22 +39,32 @@ public static class ComposeFiles
             }
             : options with
             {
-                Files = Search(options.WorkingFolder),
+                Files = Search(options.WorkingFolder, options.StackName),
             };
     }
 
-    private static string[] Search(string start)
+    private static string[] Search(string start, string stack)
     {
         for (var folder = start; folder is not null; folder = Path.GetDirectoryName(folder))
         {
             if (First(folder, Names) is [var file])
             {
-                return [file, .. First(folder, Overrides)];
+                return First(folder, Overrides) is [var extra]
+                    ? throw Ambiguous(Path.GetRelativePath(start, file), Path.GetRelativePath(start, extra), stack)
+                    : [file];
             }
         }
 
         return [];
     }
+
+    /// <summary>An override file usually holds a developer's settings, such as a published port of the database.</summary>
+    private static ComposeException Ambiguous(string file, string extra, string stack) =>
+        new(
+            $"{extra} exists, but was not named. Name the files that you mean with -c, as in one of these commands:\n"
+                + $"  swarm stack deploy -c {file} {stack}\n"
+                + $"  swarm stack deploy -c {file} -c {extra} {stack}"
+        );
 
     private static string[] First(string folder, string[] names) =>
         [.. names.Select(name => Path.Combine(folder, name)).Where(File.Exists).Take(1)];
