@@ -1,3 +1,4 @@
+using Swarm.Linux;
 using Swarm.Model;
 
 namespace Swarm.Agent;
@@ -5,29 +6,46 @@ namespace Swarm.Agent;
 /// <summary>Shortens what a failed task has printed to one line for its status, which many commands show.</summary>
 internal static class FailureOutput
 {
-    private const int MaxLines = 3,
-        MaxLength = 300;
+    private const int MaxLines = 3;
+
+    /// <summary>The cause of a failed update has 300 characters, which must hold the error and a health check's exit status.</summary>
+    private const int MaxLength = 270;
 
     private const StringSplitOptions Trimmed = StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries;
 
-    internal static string Of(string output, SwarmTask task, TaskObstacle obstacle)
+    /// <param name="secrets">Those of the task, or <c>null</c> if the node lacks one.</param>
+    internal static string Of(string output, SwarmTask task, TaskObstacle obstacle, IReadOnlyList<Secret>? secrets = null)
     {
-        var line = string.Join(" | ", output.Split('\n', Trimmed).TakeLast(MaxLines));
-
         // A task without a service was found as a container, and may have any secret.
-        if (line.Length == 0 || task.ServiceId.Length == 0)
+        if (string.IsNullOrWhiteSpace(output) || task.ServiceId.Length == 0)
         {
             return "";
         }
 
-        // No masking finds every form in which a program prints a secret. The files of a project are sent as secrets too.
-        if (!task.Spec.Container.Secrets.IsEmpty)
+        if (task.Spec.Container.Secrets.IsEmpty)
         {
-            return obstacle == TaskObstacle.Unhealthy
-                ? "for the health check's output, run `swarm inspect` for the container on its node"
-                : $"for its output, run `swarm service logs {task.ServiceName}`";
+            return Shorten(output);
         }
 
+        // No masking finds every form in which a program prints a secret. The files of a project are sent as secrets too.
+        if (obstacle != TaskObstacle.Unhealthy)
+        {
+            return $"for its output, run `swarm service logs {task.ServiceName}`";
+        }
+
+        if (secrets is null)
+        {
+            return "the health check's output is withheld, because the node lacks a secret that it would have to mask";
+        }
+
+        // No log has the output of a health check, so it is masked like that of a failed job.
+        var values = secrets.Where(secret => !secret.Annotations.Labels.ContainsKey(ProjectLabels.Path)).Select(secret => secret.Data);
+        return Shorten(SecretValues.Mask(output, values));
+    }
+
+    private static string Shorten(string output)
+    {
+        var line = string.Join(" | ", output.Split('\n', Trimmed).TakeLast(MaxLines).Select(TerminalText.Printable));
         return line.Length <= MaxLength ? line : "..." + string.Concat(line.EnumerateRunes().TakeLast(MaxLength));
     }
 }

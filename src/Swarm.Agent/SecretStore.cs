@@ -87,6 +87,16 @@ internal sealed class SecretStore
         }
     }
 
+    /// <summary>Returns the secrets of a task without waiting, or <c>null</c> if one is missing.</summary>
+    internal IReadOnlyList<Secret>? Find(SwarmTask task)
+    {
+        var references = task.Spec.Container.Secrets;
+        lock (_lock)
+        {
+            return references.All(one => _secrets.ContainsKey(one.Id)) ? Pick(references, _secrets).Values.ToList() : null;
+        }
+    }
+
     private static string? Missing<T>(string kind, ImmutableArray<FileReference> references, Dictionary<string, T> values) =>
         references.FirstOrDefault(one => !values.ContainsKey(one.Id)) is { } missing
             ? $"{kind} {missing.Name} ({missing.Id}) no longer exists in the swarm"

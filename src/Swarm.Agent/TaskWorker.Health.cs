@@ -24,7 +24,8 @@ internal sealed partial class TaskWorker
     private async Task WithdrawAsync(string error, CancellationToken daemonStopping)
     {
         Avoid(isDead: true);
-        Report(_task.Status.State, _task.Status.Message, error, obstacle: TaskObstacle.Unhealthy);
+        var output = await OutputAsync(hasFailed: true, TaskObstacle.Unhealthy);
+        Report(_task.Status.State, _task.Status.Message, error, output: output, obstacle: TaskObstacle.Unhealthy);
         using var limit = new CancellationTokenSource(MaxWithdrawal, _context.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, daemonStopping);
         try

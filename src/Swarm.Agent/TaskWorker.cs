@@ -266,7 +266,8 @@ internal sealed partial class TaskWorker
 
         if (await System.Threading.Tasks.Task.WhenAny(healthy, spared.Task) != healthy)
         {
-            Report(TaskState.Starting, "starting", await spared.Task, obstacle: TaskObstacle.FirstStart);
+            var output = await OutputAsync(hasFailed: true, TaskObstacle.Unhealthy);
+            Report(TaskState.Starting, "starting", await spared.Task, output: output, obstacle: TaskObstacle.FirstStart);
         }
 
         await healthy;
@@ -327,7 +328,8 @@ internal sealed partial class TaskWorker
             return "";
         }
 
-        return FailureOutput.Of(await _context.Executor.LastOutputAsync(_task, CancellationToken.None), _task, obstacle);
+        var output = await _context.Executor.LastOutputAsync(_task, CancellationToken.None);
+        return FailureOutput.Of(output, _task, obstacle, _context.Secrets.Find(_task));
     }
 
     private void Report(

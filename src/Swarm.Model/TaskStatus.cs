@@ -34,7 +34,7 @@ public sealed record TaskStatus : VersionedRecord
     [Key(6)]
     public bool IsExitUnknown { get; init; }
 
-    /// <summary>The last lines of a task that has failed, or of its health check. If it has secrets, where to read them.</summary>
+    /// <summary>The last lines of a failed task or health check. With secrets, a task's are withheld, and a check's are masked.</summary>
     [Key(7)]
     public string Output { get; init; } = "";
 

@@ -11,9 +11,6 @@ internal static class FailedOutput
 {
     private const int Lines = 20;
 
-    /// <summary>A shorter line of a secret would mask ordinary text.</summary>
-    private const int MinMasked = 4;
-
     internal static async Task<string[]> ReadAsync(StoreView view, TaskLogs logs, SwarmTask task, CancellationToken cancellation)
     {
         var (text, missing) = (new StringBuilder(), new List<string>());
@@ -30,21 +27,7 @@ internal static class FailedOutput
         }
 
         var values = secrets.Where(secret => !secret!.Annotations.Labels.ContainsKey(ProjectLabels.Path)).Select(secret => secret!.Data);
-        var lines = Mask(text.ToString(), values).Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
+        var lines = SecretValues.Mask(text.ToString(), values).Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
         return [.. lines.Concat(missing.Select(problem => $"({problem})")).Select(TerminalText.Printable)];
-    }
-
-    /// <summary>Masks each line of each secret, what follows its first "=", and the form that a value takes in a URL.</summary>
-    internal static string Mask(string text, IEnumerable<byte[]> secrets)
-    {
-        var values =
-            from secret in secrets
-            from line in Encoding.UTF8.GetString(secret).Split(['\r', '\n'], StringSplitOptions.TrimEntries)
-            from value in new[] { line, line.Split('=', 2)[^1].Trim(' ', '"', '\'') }
-            where value.Length >= MinMasked
-            from form in new[] { value, Uri.EscapeDataString(value) }
-            orderby form.Length descending
-            select form;
-        return UrlPasswords.Mask(values.Aggregate(text, (masked, value) => masked.Replace(value, "***", StringComparison.Ordinal)));
     }
 }

@@ -34,6 +34,9 @@ internal sealed class ContainerExecutor(
     /// <summary>More lines than a status shows, because some may be empty.</summary>
     private const int LastLines = 10;
 
+    /// <summary>What the Engine API keeps of a probe's output.</summary>
+    private const int ProbeOutputBytes = 4096;
+
     /// <summary>A shorter run is taken for part of a crash loop, whose anonymous volumes would fill the disk.</summary>
     private static readonly TimeSpan UsefulRun = TimeSpan.FromMinutes(1);
 
@@ -218,7 +221,10 @@ internal sealed class ContainerExecutor(
             && container.Health?.Log.LastOrDefault(one => one.ExitCode != 0) is { } probe
         )
         {
-            return $"{probe.Output.TrimEnd()} (health check, status {probe.ExitCode})";
+            // The limit may have cut a secret in the last line, and no mask would find its first part.
+            var mayEndInSecret = !task.Spec.Container.Secrets.IsEmpty && Encoding.UTF8.GetByteCount(probe.Output) >= ProbeOutputBytes;
+            var output = mayEndInSecret ? probe.Output[..(probe.Output.LastIndexOf('\n') + 1)] : probe.Output;
+            return $"{output.TrimEnd()} (health check, status {probe.ExitCode})";
         }
 
         if (container?.State.FinishedAt is null || container.Record.HostConfig.LogConfig?.Type == LogOptions.None)
