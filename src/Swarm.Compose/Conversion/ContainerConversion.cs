@@ -56,9 +56,14 @@ internal static class ContainerConversion
         var labels = new Dictionary<string, string?>(StringComparer.Ordinal);
         foreach (var file in service.Texts("label_file") ?? [])
         {
-            foreach (var (key, value) in EnvironmentFile.Read(file, context.Variables, context.Warn, context.Budget))
+            var sources = new UnsetSources(context.UnsetIn);
+            foreach (var (key, value) in EnvironmentFile.Read(file, context.Variables, context.Warn, context.Budget, sources))
             {
                 labels[key] = value ?? "";
+                if (sources.OfOwn(key) is { } unset)
+                {
+                    context.Unset.Add(new(service.Path, ["labels", key], unset));
+                }
             }
         }
 
@@ -116,6 +121,7 @@ internal static class ContainerConversion
     private static IReadOnlyList<string>? Environment(Section service, ConversionContext context)
     {
         var all = new Dictionary<string, string?>(StringComparer.Ordinal);
+        var unset = new Dictionary<string, string?>(StringComparer.Ordinal);
         foreach (var file in service.Maps("env_file"))
         {
             var path = file.Text("path") ?? throw file.Error("path is missing");
@@ -127,14 +133,20 @@ internal static class ContainerConversion
             }
 
             file.End();
+            var sources = new UnsetSources(context.UnsetIn);
             var variables = isRaw
                 ? EnvironmentFile.ReadRaw(path, context.Budget)
-                : EnvironmentFile.ReadForService(path, context.Variables, context.Warn, context.Budget);
+                : EnvironmentFile.ReadForService(path, context.Variables, context.Warn, context.Budget, sources);
             foreach (var (name, value) in variables)
             {
                 if ((value ?? context.Variables(name)) is { } known)
                 {
                     all[name] = known;
+                    unset[name] = value is null ? context.UnsetIn(name) : sources.OfOwn(name);
+                }
+                else
+                {
+                    unset.TryAdd(name, name);
                 }
             }
         }
@@ -142,7 +154,13 @@ internal static class ContainerConversion
         foreach (var (name, value) in service.Pairs("environment") ?? new Dictionary<string, string?>())
         {
             all[name] = value ?? context.Variables(name);
+            var inherited = all[name] is null ? name : context.UnsetIn(name);
+            unset[name] = value is null ? inherited : (service.Value("environment") as ComposeMap)?[name]?.At.Unset;
         }
+
+        context.Unset.AddRange(
+            unset.Where(pair => pair.Value is not null).Select(pair => new UnsetUse(service.Path, ["environment", pair.Key], pair.Value!))
+        );
 
         var names = all.Keys.ToList();
         names.Sort(StringComparer.Ordinal);

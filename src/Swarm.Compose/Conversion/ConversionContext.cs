@@ -21,6 +21,11 @@ internal sealed class ConversionContext(ComposeProject project)
 
     internal List<string> Remarks { get; } = [.. project.Warnings];
 
+    /// <summary>The variables and labels of containers that need an unset variable.</summary>
+    internal List<UnsetUse> Unset { get; } = [];
+
+    internal Func<string, string?> UnsetIn => project.UnsetIn;
+
     /// <summary>The builds found so far, or <c>null</c> if `build` is ignored.</summary>
     internal List<StackBuild>? Builds { get; init; }
 

@@ -19,6 +19,9 @@ public sealed record Stack(
 
     /// <summary>The project's directory, or <c>null</c> if the rules of docker's stacks apply.</summary>
     internal string? Folder { get; init; }
+
+    /// <summary>Finds where the service with a key needs variables that are not set.</summary>
+    internal Func<string, IEnumerable<UnsetUse>> UnsetOf { get; init; } = _ => [];
 }
 
 /// <summary>A call of `swarm build`.</summary>

@@ -62,6 +62,7 @@ public static class StackConversion
         {
             Builds = context.Builds ?? [],
             Folder = context.Meaning is null ? null : project.Folder,
+            UnsetOf = new UnsetUses(project, context.Unset).Of,
         };
     }
 }

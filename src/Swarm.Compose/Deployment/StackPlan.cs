@@ -107,6 +107,11 @@ internal sealed record StackPlan(
             throw new ComposeException($"this engine would open the private ports of {open.Name} to all: remove them");
         }
 
+        if (Project is not null)
+        {
+            Refuse([.. EmptiedValues.Problems(this, check?.Services ?? [])]);
+        }
+
         Project?.Review(check?.Services ?? []);
         Refuse(Project?.Remarks.Problems ?? []);
         return (check, inTheWay);

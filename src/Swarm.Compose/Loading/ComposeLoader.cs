@@ -22,6 +22,7 @@ public sealed class ComposeLoader
     private readonly Stack<string> _extending = [];
     private readonly List<string> _remarks = [];
     private readonly HashSet<string> _unset = new(StringComparer.Ordinal);
+    private readonly UnsetSources _sources = new(_ => null);
     private int _files;
 
     private ComposeLoader(ComposeOptions options) => _options = options;
@@ -49,8 +50,12 @@ public sealed class ComposeLoader
         return new ComposeProject(_options.StackName, root, folder, variables, _remarks)
         {
             HasRawEnvironmentFiles = _options.HasRawEnvironmentFiles,
+            UnsetIn = UnsetIn,
         };
     }
+
+    /// <summary>The caller's variables take precedence over those from files, and are complete.</summary>
+    private string? UnsetIn(string name) => _options.Variables(name) is null ? _sources.Of(name) : null;
 
     private ComposeMap LoadProject(IReadOnlyList<string> files, string folder, Func<string, string?> variables, int nesting)
     {
@@ -101,7 +106,7 @@ public sealed class ComposeLoader
             return documents;
         }
 
-        var interpolation = new Interpolation(variables, name => _unset.Add(name), _budget);
+        var interpolation = new Interpolation(variables, name => _unset.Add(name), _budget) { UnsetIn = UnsetIn };
         return documents.Select(document => (ComposeMap)interpolation.Apply(document));
     }
 
@@ -242,7 +247,7 @@ public sealed class ComposeLoader
         var files = named.Select(file => ComposePaths.Absolute(namedFrom, file)).DefaultIfEmpty(Path.Combine(folder, ".env"));
         foreach (var file in files.Where(file => named.Count > 0 || (!_options.SkipsDotEnv && File.Exists(file))))
         {
-            var read = EnvironmentFile.Read(file, name => variables(name) ?? found.GetValueOrDefault(name), _remarks.Add, _budget);
+            var read = EnvironmentFile.Read(file, name => variables(name) ?? found.GetValueOrDefault(name), _remarks.Add, _budget, _sources);
             foreach (var (name, value) in read)
             {
                 found[name] = value;

@@ -15,4 +15,7 @@ public sealed record ComposeProject(
 {
     /// <summary>Whether every `env_file` is read as if it had `format: raw`.</summary>
     public bool HasRawEnvironmentFiles { get; init; }
+
+    /// <summary>Returns the unset variable that the value of a variable was made from, if there is one.</summary>
+    internal Func<string, string?> UnsetIn { get; init; } = _ => null;
 }

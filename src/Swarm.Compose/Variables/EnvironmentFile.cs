@@ -22,6 +22,7 @@ internal sealed class EnvironmentFile
     private readonly ComposeBudget _budget;
     private readonly OrderedDictionary<string, string?> _found = new(StringComparer.Ordinal);
     private readonly Interpolation _interpolation;
+    private readonly UnsetSources _sources;
 
     /// <summary>The variables whose value is not the text after the sign.</summary>
     private readonly List<string> _changed = [];
@@ -31,10 +32,18 @@ internal sealed class EnvironmentFile
     /// <summary>The line on which the current variable begins.</summary>
     private int _start;
 
-    private EnvironmentFile(string text, string file, Func<string, string?> lookUp, Action<string>? warn, ComposeBudget budget)
+    private EnvironmentFile(
+        string text,
+        string file,
+        Func<string, string?> lookUp,
+        Action<string>? warn,
+        ComposeBudget budget,
+        UnsetSources? sources
+    )
     {
         (_text, _file, _budget) = (text, file, budget);
-        _interpolation = new Interpolation(name => lookUp(name) ?? _found.GetValueOrDefault(name), Unset, budget);
+        _sources = sources ?? new UnsetSources(_ => null);
+        _interpolation = new Interpolation(name => lookUp(name) ?? _found.GetValueOrDefault(name), Unset, budget) { UnsetIn = _sources.Of };
 
         void Unset(string name)
         {
@@ -52,8 +61,9 @@ internal sealed class EnvironmentFile
         string file,
         Func<string, string?> lookUp,
         Action<string> warn,
-        ComposeBudget budget
-    ) => Parse(Load(file, budget), file, lookUp, warn, budget);
+        ComposeBudget budget,
+        UnsetSources sources
+    ) => Parse(Load(file, budget), file, lookUp, warn, budget, sources);
 
     /// <summary>Parses a file as docker's client does: everything after the first `=` is the value, including quotes.</summary>
     /// <exception cref="ComposeException">The file is malformed or cannot be read, or the budget is spent.</exception>
@@ -82,10 +92,11 @@ internal sealed class EnvironmentFile
         string file,
         Func<string, string?> lookUp,
         Action<string>? warn = null,
-        ComposeBudget? budget = null
+        ComposeBudget? budget = null,
+        UnsetSources? sources = null
     )
     {
-        var reader = new EnvironmentFile(text, file, lookUp, warn, budget ?? new ComposeBudget());
+        var reader = new EnvironmentFile(text, file, lookUp, warn, budget ?? new ComposeBudget(), sources);
         reader.ReadAll();
         return reader._found;
     }
@@ -96,10 +107,11 @@ internal sealed class EnvironmentFile
         string file,
         Func<string, string?> lookUp,
         Action<string> warn,
-        ComposeBudget budget
+        ComposeBudget budget,
+        UnsetSources sources
     )
     {
-        var reader = new EnvironmentFile(Load(file, budget), file, lookUp, warn, budget);
+        var reader = new EnvironmentFile(Load(file, budget), file, lookUp, warn, budget, sources);
         reader.ReadAll();
         if (reader._changed.Count > 0)
         {
@@ -178,12 +190,14 @@ internal sealed class EnvironmentFile
             _at++;
         }
 
-        _found[name] = (_at < _text.Length ? _text[_at] : '\n') switch
+        var first = _at < _text.Length ? _text[_at] : '\n';
+        _found[name] = first switch
         {
             '\'' => Quoted('\''),
             '"' => Interpolated(Quoted('"')),
             _ => Interpolated(Unquoted(line[(sign + 1)..])),
         };
+        _sources.Note(name, first == '\'' ? null : _interpolation.LastUnset);
         if (_found[name] != line[(sign + 1)..])
         {
             _changed.Add(name);

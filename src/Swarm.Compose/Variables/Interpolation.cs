@@ -19,6 +19,12 @@ internal sealed class Interpolation(Func<string, string?> lookUp, Action<string>
     /// <summary>The position of the text that is being expanded.</summary>
     private Origin _origin = new("", 1);
 
+    /// <summary>Returns the unset variable that the value of a variable was made from, if there is one.</summary>
+    internal Func<string, string?> UnsetIn { get; init; } = _ => null;
+
+    /// <summary>The first unset variable that the last text needed, itself or through the value of another variable.</summary>
+    internal string? LastUnset { get; private set; }
+
     /// <summary>Expands all scalars of a value. Keys are not changed.</summary>
     internal ComposeValue Apply(ComposeValue value) =>
         value switch
@@ -34,6 +40,7 @@ internal sealed class Interpolation(Func<string, string?> lookUp, Action<string>
     internal string Apply(string text, Origin? at = null)
     {
         _origin = at ?? _origin;
+        LastUnset = null;
         return Expand(text, MaxDepth);
     }
 
@@ -41,7 +48,8 @@ internal sealed class Interpolation(Func<string, string?> lookUp, Action<string>
     {
         try
         {
-            var expanded = scalar with { Text = Apply(scalar.Text, scalar.At) };
+            var text = Apply(scalar.Text, scalar.At);
+            var expanded = scalar with { Text = text, At = LastUnset is null ? scalar.At : scalar.At with { Unset = LastUnset } };
 
             // An empty variable results in an empty string instead of YAML's null.
             return expanded.IsNull ? expanded with { IsQuoted = true } : expanded;
@@ -114,7 +122,7 @@ internal sealed class Interpolation(Func<string, string?> lookUp, Action<string>
         var word = text[at..end];
         _budget.AddText(word.Length, _origin);
         at = end + 1;
-        var value = lookUp(name);
+        var value = ValueOf(name);
         var isSet = value is not null && !(emptyIsUnset && value.Length == 0);
 
         // A word that is not used is not evaluated, so that it may refer to variables that are missing.
@@ -160,13 +168,20 @@ internal sealed class Interpolation(Func<string, string?> lookUp, Action<string>
 
     private string Plain(string name)
     {
-        if (lookUp(name) is { } value)
+        if (ValueOf(name) is { } value)
         {
             return value;
         }
 
         unset(name);
+        LastUnset ??= name;
         return "";
+    }
+
+    private string? ValueOf(string name)
+    {
+        LastUnset ??= UnsetIn(name);
+        return lookUp(name);
     }
 
     /// <summary>Reads a variable's name, which is empty if none begins here.</summary>
