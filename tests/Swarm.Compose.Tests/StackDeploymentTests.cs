@@ -193,6 +193,23 @@ public sealed class StackDeploymentTests : IAsyncLifetime
         Assert.Equal(expected, warnings.Select(warning => warning.Split(". To apply")[0]));
     }
 
+    [Theory]
+    [InlineData("name: old, internal: true", "(internal: true)", "choose another name")]
+    [InlineData("name: old, driver_opts: {encrypted: ''}", "(driver_opts.encrypted)", "choose another name")]
+    [InlineData("name: open, attachable: false", "(attachable: false)", "swarm stack rm shop")]
+    [InlineData("name: old, external: true, internal: true", "(internal: true)", "create the external network again")]
+    public async Task Isolation_that_an_existing_network_lacks_is_refused(string settings, string lacking, string remedy)
+    {
+        _files.With("compose.yaml", "services: {web: {image: a, networks: [net]}}\nnetworks: {net: {" + settings + "}}");
+        var existing = await _cluster.Client.NetworksAsync(CancellationToken.None);
+
+        var problems = await NetworkChanges.ProblemsAsync(_cluster.Client, _files.Convert(), existing, CancellationToken.None);
+
+        var problem = Assert.Single(problems);
+        Assert.Contains(lacking, problem, StringComparison.Ordinal);
+        Assert.Contains(remedy, problem, StringComparison.Ordinal);
+    }
+
     private TaskSpec Web => _cluster.Services["shop_web"].Spec!.TaskTemplate!;
 
     private async Task DeployAsync(bool prune = false, ResolveImage resolve = ResolveImage.Never, bool withAuth = false) =>

@@ -7,6 +7,7 @@ namespace Swarm.Compose.Conversion;
 internal static class NetworkConversion
 {
     internal const string Default = "default";
+    internal const string Encrypted = "encrypted";
 
     /// <summary>
     /// Returns whether this is one of the predefined networks, which every node has and the cluster's store does not contain.
@@ -63,7 +64,12 @@ internal static class NetworkConversion
         };
         section.End();
         ConversionContext.WarnIfExternal(section);
-        return new StackNetwork(key, name, isExternal ? null : request);
+        return new StackNetwork(key, name, isExternal ? null : request)
+        {
+            IsInternal = section.Flag("internal") == true,
+            IsEncrypted = request.Options?.ContainsKey(Encrypted) == true,
+            IsClosed = section.Flag("attachable") == false,
+        };
     }
 
     private static IPAMRequest Ipam(Section ipam)

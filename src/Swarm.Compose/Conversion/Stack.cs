@@ -76,7 +76,16 @@ public sealed record StackService(string Key, ServiceSpec Spec)
 public sealed record StackMount(string Target, bool IsRelative, Model.SourceKind? Declared, string Place);
 
 /// <param name="Request">The network to create, or <c>null</c> for an external network.</param>
-public sealed record StackNetwork(string Key, string Name, NetworkCreateRequest? Request);
+public sealed record StackNetwork(string Key, string Name, NetworkCreateRequest? Request)
+{
+    /// <summary>Whether the file says `internal: true`. Like the next two, this is also known for an external network.</summary>
+    internal bool IsInternal { get; init; }
+
+    internal bool IsEncrypted { get; init; }
+
+    /// <summary>Whether the file spells out `attachable: false`.</summary>
+    internal bool IsClosed { get; init; }
+}
 
 /// <summary>A secret or a config.</summary>
 /// <param name="Name">The name of the first version.</param>

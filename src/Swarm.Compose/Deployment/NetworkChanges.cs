@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Compose.Conversion;
 
@@ -15,6 +16,50 @@ internal static class NetworkChanges
         let keys = string.Join(", ", Differences(network.Request!, present, Owns(stack, present)))
         where keys.Length > 0
         select $"network {network.Name} exists, so these settings have no effect: {keys}. To apply them, {Advice(stack, present)}";
+
+    /// <summary>Returns a refusal for each network that lacks isolation which the file asks for.</summary>
+    internal static async Task<List<string>> ProblemsAsync(
+        EngineClient client,
+        Stack stack,
+        IReadOnlyList<NetworkResource> existing,
+        CancellationToken cancellation
+    )
+    {
+        List<string> problems = [];
+        foreach (var (wanted, present) in stack.Networks.Join(existing, one => one.Name, one => one.Name, (one, other) => (one, other)))
+        {
+            var lacksOption = wanted.IsEncrypted && present.Options?.ContainsKey(NetworkConversion.Encrypted) != true;
+            (string Setting, bool IsLacking)[] isolation =
+            [
+                ("internal: true", wanted.IsInternal && present.Internal != true),
+                ("driver_opts.encrypted", lacksOption && !await EncryptsAllAsync(client, cancellation)),
+                ("attachable: false", wanted.IsClosed && present.Attachable == true),
+            ];
+            if (string.Join(", ", isolation.Where(one => one.IsLacking).Select(one => one.Setting)) is { Length: > 0 } lacking)
+            {
+                var advice = wanted.Request is null ? "create the external network again with that setting" : Advice(stack, present);
+                problems.Add(
+                    $"network {wanted.Name} exists without the isolation that the file asks for ({lacking}), and cannot be changed. "
+                        + $"Remove the setting, or {advice}"
+                );
+            }
+        }
+
+        return problems;
+    }
+
+    private static async Task<bool> EncryptsAllAsync(EngineClient client, CancellationToken cancellation)
+    {
+        try
+        {
+            return (await client.EncryptionAsync(cancellation)).IsEncrypted;
+        }
+        catch (EngineClientException e) when (e.Status == HttpStatusCode.NotFound)
+        {
+            // An engine without that route encrypts only the networks that have the option.
+            return false;
+        }
+    }
 
     private static bool Owns(Stack stack, NetworkResource present) =>
         present.Labels?.GetValueOrDefault(StackLabels.Namespace) == stack.Name;

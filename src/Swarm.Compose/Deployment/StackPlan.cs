@@ -61,7 +61,8 @@ internal sealed record StackPlan(
             where network.Request is null
             select $"network \"{network.Name}\" is declared as external, but could not be found: "
                 + $"create it with `swarm network create --driver overlay {network.Name}`";
-        Refuse([.. project?.Remarks.Problems ?? [], .. missing, .. plan.Secrets.Problems, .. plan.Configs.Problems]);
+        List<string> open = project is null ? [] : await NetworkChanges.ProblemsAsync(client, stack, existing, cancellation);
+        Refuse([.. project?.Remarks.Problems ?? [], .. missing, .. open, .. plan.Secrets.Problems, .. plan.Configs.Problems]);
         return plan;
     }
 
