@@ -25,6 +25,7 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
 
     internal async Task<StackCheck> RunAsync(StackSteps steps)
     {
+        var start = copy.Store.View;
         await TryAsync("service", steps.Removed, name => name, name => copy.Services.RemoveAsync(name, cancellation));
         await TryAsync("network", steps.Networks, network => network.Name, CreateAsync);
         await TryAsync(
@@ -45,6 +46,8 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
         {
             var before = copy.Store.View;
             await TryAsync("service", steps.Services, service => service.Name, service => DeployAsync(service, steps.IsRecorded));
+            string[] stack = [steps.Services?.FirstOrDefault()?.Labels?.GetValueOrDefault(Model.StackName.Label) ?? ""];
+            await TryAsync("stack", stack, name => name, _ => CheckAddressesAsync(start));
             if (steps.IsRecorded && _check.Refusals.Count == 0)
             {
                 await TryAsync("service", steps.Services, service => service.Name, service => CheckNeighboursAsync(service, before));
@@ -56,6 +59,12 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
         {
             Nodes = VolumeControl.NodesFor(copy.Store.View, (steps.Filled ?? []).OfType<string>()),
         };
+    }
+
+    private Task CheckAddressesAsync(StoreView before)
+    {
+        AddressRoom.Ensure(before, copy.Store.View);
+        return Task.CompletedTask;
     }
 
     private Task CheckNeighboursAsync(ServiceSpec asked, StoreView before)

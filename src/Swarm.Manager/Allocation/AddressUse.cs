@@ -1,4 +1,5 @@
 using Swarm.Manager.Loops;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -37,6 +38,39 @@ internal sealed record AddressUse(Network Network, long Capacity, long Demand)
             + view.Tasks.In(TasksByNetwork).CountOf(id)
             + view.Services.In(ServicesByNetwork).CountOf(id)
             + (id == ingress ? view.Nodes.Count + view.Services.In(ServicesByNetwork).CountOf(AnyIngress) : 0);
+    }
+
+    /// <summary>Returns the use of all networks that have addresses, once each service has the tasks that its spec asks for.</summary>
+    internal static IEnumerable<AddressUse> Planned(StoreView view)
+    {
+        var ingress = NetworkNeeds.IngressOf(view)?.Id;
+        var services = view
+            .Services.Where(service => !service.PendingDelete)
+            .SelectMany(service => NetworksOf(service.Spec, ingress), (service, id) => (Id: id, Service: service))
+            .ToLookup(one => one.Id, one => one.Service);
+        var containers = view
+            .Tasks.Where(task => task.Spec.Attached is not null && !task.Status.State.IsTerminal())
+            .SelectMany(task => task.Networks)
+            .ToLookup(attachment => attachment.NetworkId);
+        return view
+            .Networks.Where(network => !network.Pools.IsEmpty)
+            .Select(network => new AddressUse(network, new NetworkAddresses(network).Free, DemandOf(network.Id)));
+
+        // The tasks of jobs end, so they can take turns with one address.
+        long DemandOf(string id) =>
+            services[id].Count(HasVirtualIps)
+            + services[id].Sum(service => LastingTasksOf(service.Spec))
+            + (services[id].Any(service => service.Spec.Mode.IsJob()) ? 1 : 0)
+            + containers[id].Count()
+            + (id == ingress ? view.Nodes.Count : 0);
+
+        long LastingTasksOf(ServiceSpec spec) =>
+            spec.Mode switch
+            {
+                ServiceMode.Replicated => int.CreateSaturating(spec.Replicas),
+                ServiceMode.Global => view.Nodes.Where(NodeHealth.TakesTasks).Count(EligibleNodes.Of(spec.Task)),
+                _ => 0,
+            };
     }
 
     /// <summary>Returns the networks on which each task of the spec needs an address.</summary>

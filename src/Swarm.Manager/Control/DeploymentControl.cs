@@ -211,6 +211,7 @@ public sealed class DeploymentControl(
             AccessRules.EnsureNoOpenNeighbour(copy.View, spec, before.Services.FindByName(spec.Annotations.Name)?.Spec, release.Removed);
         }
 
+        AddressRoom.Ensure(before, copy.View);
         return specs;
     }
 
