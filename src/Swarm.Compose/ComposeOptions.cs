@@ -34,4 +34,7 @@ public sealed record ComposeOptions
 
     /// <summary>Leaves the project's `.env` unread.</summary>
     internal bool SkipsDotEnv { get; init; }
+
+    /// <summary>Returns the unset variable that one of <see cref="Variables"/> was made from, if there is one.</summary>
+    internal Func<string, string?> UnsetIn { get; init; } = _ => null;
 }

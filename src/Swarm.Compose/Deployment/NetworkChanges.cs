@@ -31,9 +31,9 @@ internal static class NetworkChanges
             var lacksOption = wanted.IsEncrypted && present.Options?.ContainsKey(NetworkConversion.Encrypted) != true;
             (string Setting, bool IsLacking)[] isolation =
             [
-                ("internal: true", wanted.IsInternal && present.Internal != true),
+                ("internal: true", wanted.IsInternal && !present.Internal),
                 ("driver_opts.encrypted", lacksOption && !await EncryptsAllAsync(client, cancellation)),
-                ("attachable: false", wanted.IsClosed && present.Attachable == true),
+                ("attachable: false", wanted.IsClosed && present.Attachable),
             ];
             if (string.Join(", ", isolation.Where(one => one.IsLacking).Select(one => one.Setting)) is { Length: > 0 } lacking)
             {

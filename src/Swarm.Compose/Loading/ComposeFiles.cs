@@ -29,18 +29,17 @@ public static class ComposeFiles
             return options;
         }
 
-        var variables = ComposeLoader.VariablesOf(options);
-        var named = Split(variables("COMPOSE_FILE"), variables("COMPOSE_PATH_SEPARATOR") is { Length: > 0 } separator ? separator : ":");
-        return named.Length > 0
-            ? options with
-            {
-                Files = named,
-                Variables = variables,
-            }
-            : options with
-            {
-                Files = Search(options.WorkingFolder, options.StackName),
-            };
+        var local = ComposeLoader.WithVariables(options);
+        var separator = local.Variables("COMPOSE_PATH_SEPARATOR") is { Length: > 0 } given ? given : ":";
+        if (Split(local.Variables("COMPOSE_FILE"), separator) is { Length: > 0 } named)
+        {
+            return local with { Files = named };
+        }
+
+        return options with
+        {
+            Files = Search(options.WorkingFolder, options.StackName),
+        };
     }
 
     private static string[] Search(string start, string stack)

@@ -30,9 +30,12 @@ public sealed class ComposeLoader
     /// <exception cref="ComposeException">A file is invalid or does not exist.</exception>
     public static ComposeProject Load(ComposeOptions options) => new ComposeLoader(options).Load();
 
-    /// <summary>Returns the variables of the working directory, which may name the compose files.</summary>
-    internal static Func<string, string?> VariablesOf(ComposeOptions options) =>
-        new ComposeLoader(options).VariablesIn(options.WorkingFolder);
+    /// <summary>Adds the variables of the working directory, which may name the compose files.</summary>
+    internal static ComposeOptions WithVariables(ComposeOptions options)
+    {
+        var loader = new ComposeLoader(options);
+        return options with { Variables = loader.VariablesIn(options.WorkingFolder), UnsetIn = loader.UnsetIn };
+    }
 
     private Func<string, string?> VariablesIn(string folder) =>
         Combine(
@@ -54,8 +57,8 @@ public sealed class ComposeLoader
         };
     }
 
-    /// <summary>The caller's variables take precedence over those from files, and are complete.</summary>
-    private string? UnsetIn(string name) => _options.Variables(name) is null ? _sources.Of(name) : null;
+    /// <summary>The caller's variables take precedence over those from files.</summary>
+    private string? UnsetIn(string name) => _options.Variables(name) is null ? _sources.Of(name) : _options.UnsetIn(name);
 
     private ComposeMap LoadProject(IReadOnlyList<string> files, string folder, Func<string, string?> variables, int nesting)
     {
