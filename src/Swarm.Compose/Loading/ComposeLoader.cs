@@ -250,14 +250,15 @@ public sealed class ComposeLoader
         var files = named.Select(file => ComposePaths.Absolute(namedFrom, file)).DefaultIfEmpty(Path.Combine(folder, ".env"));
         foreach (var file in files.Where(file => named.Count > 0 || (!_options.SkipsDotEnv && File.Exists(file))))
         {
-            var read = EnvironmentFile.Read(file, name => variables(name) ?? found.GetValueOrDefault(name), _remarks.Add, _budget, _sources);
-            foreach (var (name, value) in read)
+            foreach (var (name, value) in EnvironmentFile.Read(file, ValueOf, _remarks.Add, _budget, _sources))
             {
                 found[name] = value;
             }
         }
 
         return found;
+
+        string? ValueOf(string name) => variables(name) ?? found.GetValueOrDefault(name);
     }
 
     /// <summary>Combines variables. The caller's variables take precedence over those from the file.</summary>

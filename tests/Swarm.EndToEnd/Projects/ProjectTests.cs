@@ -131,6 +131,20 @@ public sealed class ProjectTests : ProjectLab
         Compose(web + "  new: {<<: *box, volumes: ['./key:/key'], ports: [80:80]}");
         var refused = await RunAsync(Deploy("--prune"));
         Assert.Contains("compose.yaml:5: services.new: port '80' is already in use", refused.Error, StringComparison.Ordinal);
+        (string Keys, string Error)[] mistakes =
+        [
+            ("environment: ['KEY=${NOT_SET}']", "variable NOT_SET is not set, so service shop_web would lose what it has in environment"),
+            ("hostname: 'web${NOT_SET}'", "would lose what it has in hostname"),
+            ("deploy: {replicas: 300}", "Write `ipam: {config: [{subnet: "),
+            ("networks: [default]", "exists without the isolation that the file asks for (internal: true)"),
+        ];
+        foreach (var (keys, error) in mistakes)
+        {
+            var networks = keys.StartsWith("networks", StringComparison.Ordinal) ? "\nnetworks: {default: {internal: true}}" : "";
+            Compose($"  web: {{<<: *box, {keys}}}{networks}");
+            Assert.Contains(error, (await RunAsync(Deploy())).Error, StringComparison.Ordinal);
+        }
+
         Assert.Equal((before, ""), (await OkAsync("service", "inspect", "shop_web", "shop_old"), await OkAsync("secret", "ls", "-q")));
     }
 
