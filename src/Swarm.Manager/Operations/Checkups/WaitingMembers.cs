@@ -21,15 +21,33 @@ internal static class WaitingMembers
         where service is { Job: null }
         from task in Stuck(view, service, now)
         from target in task.Spec.Networks
-        group task by target.Target into members
-        let network = view.Networks.Find(members.Key)?.Annotations.Name
-        where network is not null && members.Count() > 1
+        group task by target.Target into neighbours
+        let members = MembersAmong([.. neighbours])
+        let network = view.Networks.Find(neighbours.Key)?.Annotations.Name
+        where network is not null && members.Count > 0
         select Condition.Warning(
             Topic,
             network,
             $"no task of {string.Join(", ", members.Select(task => task.ServiceName).Distinct().Order())} becomes healthy",
             DiscoveryLabel.Hint
         );
+
+    /// <summary>Returns the tasks that have a peer: another task of their service, or one that they name and that names them.</summary>
+    internal static List<SwarmTask> MembersAmong(List<SwarmTask> stuck)
+    {
+        var services = stuck.GroupBy(task => task.ServiceName).Select(tasks => tasks.ToList()).ToList();
+        return [.. services.Where(tasks => tasks.Count > 1 || HasPartner(tasks[0])).SelectMany(tasks => tasks)];
+
+        bool HasPartner(SwarmTask task) =>
+            services.Exists(other => other[0].ServiceName != task.ServiceName && Names(task, other[0]) && Names(other[0], task));
+    }
+
+    /// <summary>Within a stack, a service is also known by its name without the prefix.</summary>
+    private static bool Names(SwarmTask task, SwarmTask other)
+    {
+        var (container, name) = (task.Spec.Container, other.ServiceName.Split('_')[^1]);
+        return container.Env.Concat(container.Command).Concat(container.Args).Any(text => text.Contains(name, StringComparison.Ordinal));
+    }
 
     private static List<SwarmTask> Stuck(StoreView view, Service service, DateTimeOffset now)
     {
