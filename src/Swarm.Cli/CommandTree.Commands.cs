@@ -194,7 +194,7 @@ internal sealed partial class CommandTree
             "Manage stacks of the cluster",
             [
                 new("config", DeployCommand.Config),
-                new(["deploy", "up"], DeployCommand.Create),
+                new(["deploy", "up"], DeployCommand.Create) { CreateForDocker = DeployCommand.CreateForDocker },
                 new("history", DeploymentCommands.History),
                 new(["ls", "list"], StackCommands.List),
                 new("ps", StackCommands.Tasks),

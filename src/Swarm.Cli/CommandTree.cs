@@ -7,6 +7,9 @@ internal sealed record CommandEntry(string[] Names, Func<Command> Create)
         : this([name], create) { }
 
     public string Name => Names[0];
+
+    /// <summary>Replaces <see cref="Create"/> under the name docker, for a command with other arguments or defaults there.</summary>
+    public Func<Command>? CreateForDocker { get; init; }
 }
 
 /// <summary>Commands for one kind of object, such as docker container.</summary>
@@ -110,6 +113,7 @@ internal sealed partial class CommandTree(string program)
                     .Where(shortcut => shortcut.Group == group.Name && entry.Names.Contains(shortcut.Command))
                     .Select(shortcut => $"{program} {shortcut.Name}")
             );
-        return new FoundCommand(entry.Create(), path, [.. aliases], rest);
+        var create = program == "docker" ? entry.CreateForDocker ?? entry.Create : entry.Create;
+        return new FoundCommand(create(), path, [.. aliases], rest);
     }
 }

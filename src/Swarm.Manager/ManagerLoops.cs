@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Swarm.Manager.Allocation;
 using Swarm.Manager.Allocation.Networks;
+using Swarm.Manager.Deployments.Files;
 using Swarm.Manager.Deployments.Steps;
 using Swarm.Manager.Dispatch;
 using Swarm.Manager.Features;
@@ -104,6 +105,7 @@ public sealed partial class ManagerLoops(
         return Task.WhenAll([
             term.RunAsync(new OrchestrationLoop(random)),
             term.RunAsync(new DeploymentLoop(new(random), loggers.CreateLogger<DeploymentLoop>())),
+            term.RunAsync(new FileLoop()),
             term.RunAsync(new AllocationLoop(random)),
             term.RunAsync(new SchedulingLoop()),
             term.RunAsync(new BindHomeLoop()),

@@ -18,6 +18,12 @@ public static class ProjectLabels
     /// <summary>Of a container: its host ports that have an address, as TARGET/PROTOCOL=ADDRESS, separated by commas.</summary>
     public const string Ports = "swarm.stack.ports";
 
+    /// <summary>Of a secret or config that a stack has versioned: its key in the compose file.</summary>
+    public const string Key = "swarm.stack.key";
+
+    /// <summary>Of such a version: that a deployment has replaced it, so that the leader removes it when nothing needs it.</summary>
+    public const string Retired = "swarm.stack.retired";
+
     /// <summary>Of a secret: a salted hash of its content.</summary>
     public const string Mark = "swarm.stack.mark";
 

@@ -35,7 +35,7 @@ internal sealed class ArrivalBenchmark(LabApi lab, string binary, string folder)
 
     private async Task<double> DeployAsync()
     {
-        var seconds = await ShellAsync("/usr/bin/time -f %M -o peak \"$0\" stack deploy --resolve-image never shop");
+        var seconds = await ShellAsync("/usr/bin/time -f %M -o peak \"$0\" stack deploy --detach --resolve-image never shop");
         await ShellAsync(
             "\"$0\" stack rm shop; timeout 60 sh -c 'until \"$0\" volume rm shop_dir_data; do sleep 0.2; done' \"$0\"; sync -f ."
         );

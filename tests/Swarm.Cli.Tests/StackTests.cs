@@ -65,11 +65,16 @@ public sealed class StackTests
         File.WriteAllText(file, "PW=pa$word #1\n");
         await using var engine = await FakeEngine.StartAsync(context =>
         {
-            // It stands for Docker's engine, without the image.
+            if (context.Request.Path.Value!.EndsWith("/deployments", StringComparison.Ordinal))
+            {
+                return context.Response.WriteAsync("""{"Deployments":[],"Warnings":[]}""");
+            }
+
+            // It lacks the other extensions, and the image.
             context.Response.StatusCode = context.Request.Path.Value!.Split('/')[2] is "swarm" or "images" ? 404 : 200;
             return context.Response.WriteAsync(context.Request.Method == "GET" ? "[]" : """{"ID":"a","Id":"a"}""");
         });
-        string[] words = ["-H", engine.Client.Endpoint.Text, "stack", "deploy", "--resolve-image=never", "-c", "-", "shop"];
+        string[] words = ["-H", engine.Client.Endpoint.Text, "stack", "deploy", "-d", "--resolve-image=never", "-c", "-", "shop"];
         await ClientRun.OfAsync(program, words, $"services:\n  w:\n    image: b\n    env_file: {file}\n");
         File.Delete(file);
         Assert.Contains(engine.Requests, request => request.Body.Contains($"\"Env\":[\"{variable}\"]", StringComparison.Ordinal));

@@ -68,7 +68,7 @@ public sealed class StackDeploymentTests : IAsyncLifetime
         var service = $"{{image: {FakeCluster.Missing}, network_mode: none}}";
         _files.With("compose.yaml", $"services: {{a: {service}, b: {service}}}");
         var warnings = new List<string>();
-        var options = new DeployOptions(Prune: false, ResolveImage.Always, _ => null, WithRegistryAuth: false);
+        var options = new DeployOptions(Prune: false, ResolveImage.Always, _ => null, WithRegistryAuth: false) { AsDocker = true };
         await new StackDeployment(_cluster.Client, _files.Convert(), options, _output.Add, warnings.Add).DeployAsync(default);
         Assert.Contains("could not be accessed on a registry", Assert.Single(warnings), StringComparison.Ordinal);
         Assert.Equal(2, _cluster.Services.Count);
@@ -183,7 +183,7 @@ public sealed class StackDeploymentTests : IAsyncLifetime
             "compose.yaml",
             "services: {web: {image: a, networks: [net]}}\nnetworks: {net: {name: " + name + ", " + settings + "}}"
         );
-        var (warnings, options) = (new List<string>(), new DeployOptions(false, ResolveImage.Never, _ => "", false));
+        var (warnings, options) = (new List<string>(), new DeployOptions(false, ResolveImage.Never, _ => "", false) { AsDocker = true });
 
         await new StackDeployment(_cluster.Client, _files.Convert(), options, _output.Add, warnings.Add).DeployAsync(
             CancellationToken.None
@@ -210,13 +210,56 @@ public sealed class StackDeploymentTests : IAsyncLifetime
         Assert.Contains(remedy, problem, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Engine_without_records_is_refused_before_anything_changes()
+    {
+        _files.With("compose.yaml", "services: {web: {image: a, network_mode: none}}");
+        var options = new DeployOptions(Prune: false, ResolveImage.Never, _ => null, WithRegistryAuth: false);
+        var deployment = new StackDeployment(_cluster.Client, _files.Convert(), options, _output.Add, _output.Add);
+        var refusal = await Assert.ThrowsAsync<ComposeException>(() => deployment.DeployAsync(default));
+        Assert.Contains("`docker stack deploy`", refusal.Message, StringComparison.Ordinal);
+        Assert.Empty(_cluster.Services);
+    }
+
+    [Theory]
+    [InlineData("web")]
+    [InlineData("shop_web")]
+    public void Named_service_brings_its_jobs_and_only_what_they_need(string name)
+    {
+        _files.With(
+            "compose.yaml",
+            """
+            services:
+              web:
+                image: a
+                networks: [front]
+                depends_on: {migrate: {condition: service_completed_successfully}, db: {condition: service_started}}
+              migrate:
+                image: a
+                configs: [schema]
+                networks: [front]
+                depends_on: {save: {condition: service_completed_successfully}}
+                deploy: {mode: replicated-job}
+              save: {image: a, networks: [front], deploy: {mode: replicated-job}}
+              db: {image: a, networks: [back], configs: [tuning]}
+            networks: {front: {}, back: {}}
+            configs: {schema: {content: a}, tuning: {content: b}}
+            """
+        );
+        var selected = ServiceSelection.Of(_files.Convert(), [name]);
+        Assert.Equal(["save", "migrate", "web"], selected.Services.Select(service => service.Key));
+        Assert.Equal(("front", "schema"), (Assert.Single(selected.Networks).Key, Assert.Single(selected.Configs).Key));
+        var refusal = Assert.Throws<ComposeException>(() => ServiceSelection.Of(_files.Convert(), [name, "wbe"]));
+        Assert.EndsWith("choose among db, migrate, save, web", refusal.Message, StringComparison.Ordinal);
+    }
+
     private TaskSpec Web => _cluster.Services["shop_web"].Spec!.TaskTemplate!;
 
     private async Task DeployAsync(bool prune = false, ResolveImage resolve = ResolveImage.Never, bool withAuth = false) =>
         await new StackDeployment(
             _cluster.Client,
             _files.Convert(),
-            new DeployOptions(prune, resolve, image => "auth-of-" + image, withAuth),
+            new DeployOptions(prune, resolve, image => "auth-of-" + image, withAuth) { AsDocker = true },
             _output.Add,
             warning => Assert.Fail(warning)
         ).DeployAsync(CancellationToken.None);

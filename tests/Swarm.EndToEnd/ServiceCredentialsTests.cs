@@ -122,7 +122,7 @@ public sealed class ServiceCredentialsTests(LabFixture lab) : IClassFixture<LabF
         );
         var deployed = await Shell.RunAsync(
             LabFixture.Binary,
-            ["stack", "deploy", "-c", compose, "--with-registry-auth", "--resolve-image", "never", "creds"],
+            ["stack", "deploy", "--detach", "-c", compose, "--with-registry-auth", "--resolve-image", "never", "creds"],
             Environment("m1")
         );
         Assert.True(deployed.ExitCode == 0, deployed.ToString());

@@ -103,7 +103,7 @@ public sealed class StackTests(LabFixture lab) : IClassFixture<LabFixture>, IAsy
             """
         );
         var gate = Directory.CreateDirectory(Path.Combine(_folder.FullName, "gate")).FullName;
-        var deployed = await SwarmAsync("stack", "deploy", "-c", Compose, "--resolve-image", "never", "shop");
+        var deployed = await SwarmAsync("stack", "deploy", "--detach", "-c", Compose, "--resolve-image", "never", "shop");
         Assert.True(deployed.ExitCode == 0, deployed.ToString());
         await WaitForReasonAsync("shop_web", "waiting for service shop_migrate to complete");
         await WaitForReasonAsync("shop_migrate", "waiting for service shop_db to be healthy");

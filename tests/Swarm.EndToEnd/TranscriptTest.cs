@@ -9,7 +9,7 @@ public abstract class TranscriptTest : IAsyncLifetime
     private const string Functions = """
         set +e; exec </dev/null
         create() { swarm service create -d --no-resolve-image --stop-signal KILL "$@" >log 2>&1 || cat log; }
-        deploy() { swarm stack deploy -c compose.yaml --resolve-image never "$@" shop >log 2>&1 || cat log; }
+        deploy() { swarm stack deploy --detach -c compose.yaml --resolve-image never "$@" shop >log 2>&1 || cat log; }
         wait_for() { for _ in $(seq 600); do eval "$1" >seen 2>&1 && return; sleep 0.1; done; echo "never true: $1"; cat seen; exit; }
 
         """;

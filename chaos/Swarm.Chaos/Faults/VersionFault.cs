@@ -20,9 +20,10 @@ internal sealed class VersionFault : IFault
         var servers = await ServersAsync(context, cancellation);
         var rollback = new RollbackFault(rollout, stack.Expected, servers);
         var content = version.WithOverlap(context.Spec.For.High);
+        DeployedStack deployed;
         try
         {
-            stack.Expect(await StackSetup.DeployAsync(stack.Manager, content, static _ => { }, cancellation));
+            deployed = await StackSetup.DeployAsync(stack.Manager, content, static _ => { }, cancellation);
         }
         catch (ComposeException e)
         {
@@ -30,13 +31,14 @@ internal sealed class VersionFault : IFault
         }
 
         context.Began($"{version} is being rolled out");
+        var failure = await deployed.FollowAsync(context.Cluster, stack, cancellation);
         var changed = await rollout.ChangedAsync(cancellation);
         var replaced = changed.SelectMany(rollout.Replaced).ToList();
         var isSame = replaced.Count == 0 && !changed.Exists(service => rollout.IsNew(service) || Rollout.IsJob(service));
         return new Injection($"updated to {version}", null)
         {
-            Failure = await rollout.WaitAsync(changed.ConvertAll(service => service.ID), RolloutKind.Version, cancellation),
-            Problem = isSame ? "it has the same containers as the first version" : null,
+            Failure = failure ?? await rollout.WaitAsync(changed.ConvertAll(service => service.ID), RolloutKind.Version, cancellation),
+            Problem = isSame && failure is null ? "it has the same containers as the first version" : null,
             Tasks = replaced.Count > 0 ? replaced : context.TasksBefore,
             SparesTasks = replaced.Count == 0,
             OutOfTouch = [],

@@ -38,9 +38,11 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
                 await new Membership(cluster).ChangeAsync(node.Name, spec => spec with { Labels = labels }, cancellation);
             }
 
-            await DeployAsync(manager, stack with { Services = [], Networks = [.. stack.Networks.Select(Provided)] }, say, cancellation);
+            var networks = stack with { Services = [], Secrets = [], Configs = [], Networks = [.. stack.Networks.Select(Provided)] };
+            await DeployAsync(manager, networks, say, cancellation);
             Networks = await PlaceClientAsync(manager, cancellation);
-            return (new StackWatch(cluster, await DeployAsync(manager, stack, say, cancellation)), Networks[0]);
+            var deployed = await DeployAsync(manager, stack, say, cancellation);
+            return (new StackWatch(cluster, await deployed.CreatedAsync(cluster, cancellation)), Networks[0]);
         }
         catch (Exception e) when (e is EngineClientException or EngineUnreachableException or ComposeException or TimeoutException)
         {
@@ -48,8 +50,8 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
         }
     }
 
-    /// <summary>Deploys a stack, and describes its services by their IDs.</summary>
-    internal static async Task<Dictionary<string, Histories.StackService>> DeployAsync(
+    /// <summary>Hands a stack to the managers, which record the deployment and carry it out.</summary>
+    internal static async Task<DeployedStack> DeployAsync(
         EngineClient manager,
         Stack stack,
         Action<string> warn,
@@ -58,7 +60,7 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
     {
         stack = stack with { Services = [.. stack.Services.Select(service => WithoutAddressLimits(service, warn))] };
         var options = new DeployOptions(Prune: false, ResolveImage.Never, static _ => null, WithRegistryAuth: false);
-        var ids = await new StackDeployment(manager, stack, options, static _ => { }, warn).DeployAsync(cancellation);
+        var result = await new StackDeployment(manager, stack, options, static _ => { }, warn).DeployAsync(cancellation);
         var groups = MemberGroups.Of(stack);
         var services =
             from service in stack.Services
@@ -68,7 +70,7 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
                 Peers = [.. members.Except([service.Key])],
                 Dependencies = [.. stack.Services.Where(other => MemberGroups.DependsOn(stack, service, other)).Select(other => other.Key)],
             };
-        return ids.Zip(services).ToDictionary();
+        return new(stack.Name, result, stack.Services.Select(service => service.Name).Zip(services).ToDictionary());
     }
 
     /// <summary>The lists name the real clients, and would keep the probes and the tests out.</summary>

@@ -26,7 +26,7 @@ internal static class DeploymentEndpoints
         {
             var view = await access.ReadAsync(context.RequestAborted);
             var history = new DeploymentHistory(IsRecording: true, DeploymentWriter.HistoryOf(view, context.RouteString("name")));
-            await context.WriteJsonAsync(history, DeploymentJson.Default.DeploymentHistory);
+            await context.WriteJsonAsync(history with { NumbersFiles = true }, DeploymentJson.Default.DeploymentHistory);
         });
         routes.MapGet("/swarm/stacks/{name}/deployments/{number}", async context =>
         {
@@ -85,8 +85,8 @@ internal static class DeploymentEndpoints
             .ServicesWith(name => NetworkEndpoints.FindName(networks, name))
             .For(ApiClient.Describe(context).Who)
             .Deployments;
-        var deployment = await control.DeployAsync(release, cancellation);
-        await RespondAsync(context, store, control, deployment, () =>
+        var (deployment, versions) = await DeploymentFiles.DeployAsync(access, control, release, asked.Files, cancellation);
+        await RespondAsync(context, store, control, deployment, versions, () =>
             warnings.Concat(
                 from service in store.View.ServicesOfStack(stack)
                 where !service.PendingDelete
@@ -111,7 +111,7 @@ internal static class DeploymentEndpoints
 
         var control = access.Services.For(ApiClient.Describe(context).Who).Deployments;
         var deployment = await control.RollBackAsync(stack, asked.To, asked.Message ?? "", asked.StopJobs, cancellation);
-        await RespondAsync(context, store, control, deployment, () => undo.Remarks);
+        await RespondAsync(context, store, control, deployment, versions: null, () => undo.Remarks);
     }
 
     private static DeploymentInfo PlanOf(StoreView view, DeploymentUndo undo)
@@ -141,6 +141,7 @@ internal static class DeploymentEndpoints
         IObjectStore store,
         DeploymentControl control,
         Model.Deployment? deployment,
+        ChosenVersion[]? versions,
         Func<IEnumerable<string>> warnings
     )
     {
@@ -152,6 +153,7 @@ internal static class DeploymentEndpoints
             begun = DeploymentWriter.Write(store.View, deployment);
         }
 
-        await context.WriteJsonAsync(new DeployResponse(begun, [.. warnings()]), DeploymentJson.Default.DeployResponse);
+        var response = new DeployResponse(begun, [.. warnings()]) { Versions = versions };
+        await context.WriteJsonAsync(response, DeploymentJson.Default.DeployResponse);
     }
 }

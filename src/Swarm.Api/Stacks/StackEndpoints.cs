@@ -27,8 +27,10 @@ internal static class StackEndpoints
         {
             var steps = await context.ReadJsonAsync(StackJson.Default.StackSteps)
                 ?? throw EngineException.BadRequest("the steps are missing");
-            var rehearsal = new StackRehearsal(await access.RehearseAsync(context.RequestAborted), networks, context.RequestAborted);
-            await context.WriteJsonAsync(await rehearsal.RunAsync(steps), StackJson.Default.StackCheck);
+            var copy = await access.RehearseAsync(context.RequestAborted);
+            var check = await new StackRehearsal(copy, networks, context.RequestAborted).RunAsync(steps);
+            var unused = steps.Used is { } used ? DeploymentFiles.UnusedAfter(copy.Store.View, used) : null;
+            await context.WriteJsonAsync(check with { Unused = unused }, StackJson.Default.StackCheck);
         });
     }
 

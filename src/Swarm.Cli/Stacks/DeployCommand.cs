@@ -12,7 +12,11 @@ namespace Swarm.Cli.Stacks;
 /// <summary>`docker stack deploy` and `docker stack config`.</summary>
 internal static class DeployCommand
 {
-    public static Command Create()
+    public static Command Create() => Define(asDocker: false);
+
+    public static Command CreateForDocker() => Define(asDocker: true);
+
+    private static Command Define(bool asDocker)
     {
         var flags = new FlagSet();
         var files = new ComposeFlags(flags);
@@ -31,8 +35,9 @@ internal static class DeployCommand
         var node = flags.Text("node", null, "Node for a project that assumes one machine");
         var message = flags.Text("message", 'm', DeploymentCommands.MessageHelp);
         var stopJobs = flags.Switch("stop-jobs", null, DeploymentCommands.StopJobsHelp);
-        var wait = new WaitFlags(flags, detaches: true);
-        return new Command("STACK", "Create or update a stack from compose files", flags, ArgumentCount.Exactly(1), async call =>
+        var wait = new WaitFlags(flags, detaches: asDocker);
+        var (usage, count) = asDocker ? ("STACK", ArgumentCount.Exactly(1)) : ("STACK [SERVICE...]", ArgumentCount.AtLeast(1));
+        return new Command(usage, "Create or update a stack from compose files", flags, count, async call =>
         {
             var session = call.Session;
             if (!Enum.TryParse<ResolveImage>(resolve.Value, ignoreCase: true, out var when))
@@ -50,11 +55,19 @@ internal static class DeployCommand
                 throw new CommandException("docker's stacks have no history, --message or --stop-jobs: use `swarm stack deploy`");
             }
 
+            string[] names = [.. call.Arguments.Skip(1)];
+            if (prune.Value && names.Length > 0)
+            {
+                throw new CommandException("--prune concerns the whole stack: omit either the flag or the names of services");
+            }
+
             var project = files.Load(session, call.Arguments[0]);
             var stack = Convert(session, project, build.Value);
-            if (when != ResolveImage.Never && await StackBuilds.MissingAsync(call, stack) is { Count: > 0 } missing)
+            var selected = ServiceSelection.Of(stack, names);
+            if (when != ResolveImage.Never && await StackBuilds.MissingAsync(call, selected) is { Count: > 0 } missing)
             {
                 stack = StackConversion.ConvertWithBuilds(project, missing.Contains);
+                selected = ServiceSelection.Of(stack, names);
             }
 
             foreach (var remark in stack.Warnings)
@@ -62,20 +75,22 @@ internal static class DeployCommand
                 await session.Error.WriteLineAsync(remark);
             }
 
-            var built = await StackBuilds.CurrentAsync(call, stack.Builds);
+            var built = await StackBuilds.CurrentAsync(call, selected.Builds);
             var options = new DeployOptions(prune.Value, when, session.Configuration.Credentials.For, withAuth.Value)
             {
                 Forces = force.Value,
                 KeepsData = keep.Value,
                 Node = node.Value is [_, ..] name ? name : null,
+                Services = names,
+                AsDocker = asDocker,
             };
             var progress = wait.IsQuiet ? TextWriter.Null : session.Out;
             var deployment = new StackDeployment(session.Engine, stack, options, Say, session.Error.WriteLine)
             {
                 Built = built,
-                Recording = session.IsDocker ? null : new(null, null, null, message.Value, stopJobs.Value),
+                Request = new(null, null, null, message.Value, stopJobs.Value),
                 Progress = new UploadBar(progress, session.Streams.IsTerminal ? session.Streams.Columns : null, session.Time).Show,
-                Build = () => StackBuilds.RunAsync(call, stack.Builds, built, wait.IsQuiet),
+                Build = () => StackBuilds.RunAsync(call, selected.Builds, built, wait.IsQuiet),
             };
             if (dryRun.Value)
             {
@@ -122,36 +137,31 @@ internal static class DeployCommand
     private static async Task<int> DeployAsync(Invocation call, StackDeployment deployment, string stack, WaitFlags wait)
     {
         var (session, cancellation) = (call.Session, call.Cancellation);
-        var ids = await deployment.DeployAsync(cancellation);
-        if (deployment.Recorded is not { } recorded)
+        var result = await deployment.DeployAsync(cancellation);
+        if (result.Recorded is not { } recorded)
         {
-            var status = await wait.WaitAsync(session, ids, cancellation, before: deployment.Before, isQuiet: deployment.IsUnchanged);
-            if (deployment.IsUnchanged && !wait.IsQuiet && !wait.Detaches)
+            var status = await wait.WaitAsync(session, result.Ids, cancellation, before: result.Before, isQuiet: result.IsUnchanged);
+            if (result.IsUnchanged && !wait.IsQuiet && !wait.Detaches)
             {
-                var specs = deployment.Before.IntersectBy(ids, service => service.ID).Select(service => service.Spec!);
+                var specs = result.Before.IntersectBy(result.Ids, service => service.ID).Select(service => service.Spec!);
                 var lines = specs.Select(spec =>
                     (spec.Name!, StepInfo.Unchanged, StepInfo.Shorten(spec.TaskTemplate!.ContainerSpec!.Image!))
                 );
                 await session.Out.WriteAsync(DeploymentWatch.Summary(lines));
             }
 
-            await deployment.VerifyAsync(cancellation);
+            await result.VerifyAsync(session.Engine, cancellation);
             return status;
         }
 
         var watch = new DeploymentWatch(session, stack, wait);
         var last = await watch.FollowAsync(recorded, cancellation);
-        if (last.Outcome == DeploymentInfo.Completed && recorded.Services.Any(step => step.State == StepInfo.Waiting))
-        {
-            await deployment.CleanUpAgainAsync(cancellation);
-        }
-
         var outcome = await watch.ReportAsync(last, cancellation);
 
         // The files of a service that has not begun cannot have arrived.
         if (!last.Services.Any(step => step.State is StepInfo.Waiting or StepInfo.NotBegun or StepInfo.Superseded))
         {
-            await deployment.VerifyAsync(cancellation);
+            await result.VerifyAsync(session.Engine, cancellation);
         }
 
         return outcome;

@@ -9,14 +9,14 @@ public static class StackLabels
     public const string Image = "com.docker.stack.image";
 
     /// <summary>Label of a secret or config: its key in the compose file.</summary>
-    public const string Key = "swarm.stack.key";
+    public const string Key = Model.ProjectLabels.Key;
 
     /// <summary>
     /// Label of a secret: a digest to detect changes of its content, see <see cref="Deployment.ContentMark"/>.
     /// </summary>
     public const string Mark = Model.ProjectLabels.Mark;
 
-    /// <summary>Label of a job: the digest of its spec. If it changes, a deployment without a record runs the job again.</summary>
+    /// <summary>Label of a job: the digest of its spec. If it changes, a deployment under the name `docker` runs the job again.</summary>
     public const string Spec = "swarm.stack.spec";
 
     /// <summary>Returns the host name that a single replica keeps if it has data.</summary>

@@ -14,6 +14,12 @@ public sealed record DeployOptions(bool Prune, ResolveImage ResolveImage, Func<s
 
     /// <summary>The host name of the node for a project that assumes one machine, or <c>null</c> to keep or choose one.</summary>
     public string? Node { get; init; }
+
+    /// <summary>The services to deploy, or none for all. See <see cref="ServiceSelection"/>.</summary>
+    public IReadOnlyList<string> Services { get; init; } = [];
+
+    /// <summary>Whether to deploy as Docker's client does, without a record. Only the name `docker` does that.</summary>
+    public bool AsDocker { get; init; }
 }
 
 public enum ResolveImage

@@ -45,10 +45,12 @@ internal sealed class FilePlan
     /// <summary>By their keys in the compose file. A new one has its name as its id, until it is created.</summary>
     internal Dictionary<string, DeployedFile> Versions { get; } = [];
 
-    /// <summary>The versions to create, with their names.</summary>
+    /// <summary>The versions to create, with the names that they get unless another deployment comes first.</summary>
     internal List<StackFile> New { get; } = [];
 
     internal List<string> Problems { get; } = [];
+
+    internal string[] Names => [.. Versions.Values.Select(version => version.Name)];
 
     internal bool HasArchives => _deployed.Any(one => one.Labels.ContainsKey(Model.ProjectLabels.Path));
 
@@ -58,7 +60,22 @@ internal sealed class FilePlan
 
     internal void Created(StackFile file, string id) => Versions[file.Key] = Versions[file.Key] with { Id = id };
 
-    /// <summary>Returns the versions that nothing needs. Entries that have left the compose files count only when pruning.</summary>
+    /// <summary>Takes over the versions that the managers have chosen.</summary>
+    internal void Adopt(List<ChosenVersion> chosen)
+    {
+        foreach (var (key, planned) in Versions.ToList())
+        {
+            if (chosen.Find(one => one.Reference == planned.Name) is { } version)
+            {
+                Versions[key] = planned with { Id = version.ID, Name = version.Name };
+            }
+        }
+    }
+
+    /// <summary>
+    /// Returns the versions that Docker's way removes, which cannot count on managers of Swarm. Entries that have left the compose files
+    /// count only when pruning.
+    /// </summary>
     /// <param name="specs">Those of all services, and of their rollbacks.</param>
     /// <param name="data">The inventory, if the engine has one. It knows what earlier revisions need.</param>
     internal IEnumerable<DeployedFile> Unused(List<ServiceSpec?> specs, DataList? data, bool prunes)

@@ -17,6 +17,9 @@ internal sealed class ProjectPlan
     private readonly DataLosses _losses;
     private readonly string? _placement;
 
+    /// <summary>The services of the files that this deployment leaves alone.</summary>
+    private readonly HashSet<string> _unselected;
+
     internal ProjectPlan(Stack stack, StackState state, DeployOptions options)
     {
         (_state, _options) = (state, options);
@@ -29,13 +32,17 @@ internal sealed class ProjectPlan
 
         var delivery = new FileDelivery(state, Remarks, options.Forces, (mark, archive) => ContentMark.Matches(mark, archive));
         var rewritten = chosen.Apply(delivery, Remarks, options.Forces);
-        Uploads = delivery.Uploads;
-        (Stack, _placement) = new OneMachine(rewritten, state, Mounts, Remarks).Place(options.Node);
+        (var placed, _placement) = new OneMachine(rewritten, state, Mounts, Remarks).Place(options.Node);
+
+        // The checks above have seen the whole project.
+        Stack = ServiceSelection.Of(placed, options.Services);
+        _unselected = [.. placed.Services.Select(service => service.Name).Except(Stack.Services.Select(service => service.Name))];
+        Uploads = delivery.Uploads.FindAll(upload => _unselected.Count == 0 || Selected.Exists(mount => mount.Home.Name == upload.Volume));
 
         DataLosses LossesOf(MountPlan plan) => new(stack, state, plan.Mounts, options.Prune);
     }
 
-    /// <summary>The stack with the volumes and secrets that replace its bind mounts.</summary>
+    /// <summary>The selected services, with the volumes and secrets that replace their bind mounts.</summary>
     internal Stack Stack { get; }
 
     internal Remarks Remarks { get; } = new();
@@ -49,9 +56,11 @@ internal sealed class ProjectPlan
             mount is { Kind: Model.SourceKind.Undeclared, Home: InCopy } && _state.ContentOf(mount.ContentKey) is { IsWritten: true }
         );
 
-    internal IEnumerable<string> Places => new DataPlaces(_state, Mounts).Lines(Uploads.Select(upload => upload.Volume));
+    internal IEnumerable<string> Places => new DataPlaces(_state, Selected).Lines(Uploads.Select(upload => upload.Volume));
 
     internal string[] LostSecrets => _state.Survey.LostSecrets;
+
+    private List<PlacedMount> Selected => Mounts.FindAll(mount => !_unselected.Contains(mount.Service));
 
     /// <param name="secrets">Those of the cluster.</param>
     internal static async Task<ProjectPlan> MakeAsync(
@@ -126,7 +135,7 @@ internal sealed class ProjectPlan
         CancellationToken cancellation
     )
     {
-        var sent = Mounts.FindAll(mount => mount is { Kind: Model.SourceKind.Undeclared, Home: InVolume, Archive: not null });
+        var sent = Selected.FindAll(mount => mount is { Kind: Model.SourceKind.Undeclared, Home: InVolume, Archive: not null });
         ContentQuestion[] questions = [.. sent.Select(mount => new ContentQuestion(mount.ContentKey)).Distinct()];
         if (sent.Count == 0 || await client.StackPathsAsync(new([], [], questions), cancellation) is not { } answers)
         {
@@ -144,6 +153,7 @@ internal sealed class ProjectPlan
     internal async Task<List<string>> DescribeAsync(EngineClient client, bool namesRules, CancellationToken cancellation)
     {
         var mounts = Mounts.UnionBy(_state.Current.Where(mount => mount is { Home: InAnonymous, Mount: null }), KeyOf).ToList();
+        mounts.RemoveAll(mount => _unselected.Contains(mount.Service));
         var created = Stack.Services.ExceptBy(_state.Deployed.Select(spec => spec.Name), service => service.Name);
         foreach (var service in created.Where(service => service.Records.ContainsKey(Model.ProjectLabels.KeepsVolumes)))
         {

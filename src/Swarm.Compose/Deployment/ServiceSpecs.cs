@@ -19,7 +19,7 @@ internal sealed class ServiceSpecs(
     private readonly Dictionary<string, TaskSpec> _resolved = [];
 
     /// <summary>Whether the managers decide which jobs run.</summary>
-    internal bool AreRecorded { get; set; }
+    internal bool AreRecorded => !options.AsDocker;
 
     /// <summary>The images that the stack has built earlier, by their tags.</summary>
     internal IReadOnlyDictionary<string, string> Kept { get; init; } = new Dictionary<string, string>();
@@ -41,9 +41,9 @@ internal sealed class ServiceSpecs(
         }
 
         var tag = spec.TaskTemplate!.ContainerSpec!.Image!;
-
-        // A recorded deployment only leaves the digest, so that a later one without a record does not run the job for nothing.
-        spec = UnrecordedDeployment.WithJobDigest(spec, AreRecorded ? null : existing, built.GetValueOrDefault(tag, ""));
+        spec = AreRecorded
+            ? DockerDeployment.WithDigestOf(existing, spec)
+            : DockerDeployment.WithJobDigest(spec, existing, built.GetValueOrDefault(tag, ""));
         spec = await WithDigestAsync(service.WithRecords(spec), existing, cancellation);
         if (built.ContainsKey(tag) || Kept.ContainsKey(tag))
         {

@@ -91,7 +91,10 @@ internal sealed record StackPlan(
             [.. services],
             [.. Project?.Uploads.Select(upload => upload.Volume) ?? []],
             specs.AreRecorded
-        );
+        )
+        {
+            Used = new(Stack.Name, Secrets.Names, Configs.Names, Prunes, [.. Removed.Select(service => service.ID)]),
+        };
         var check = await client.CheckStackAsync(steps, cancellation);
         if (check is not { Refusals: [] } && inTheWay.Count < Removed.Count())
         {
@@ -121,12 +124,8 @@ internal sealed record StackPlan(
     }
 
     /// <summary>Returns the lines of a dry run.</summary>
-    internal IEnumerable<string> Describe(List<ServiceChange> changes, DataList? data)
+    internal IEnumerable<string> Describe(StackCheck check)
     {
-        // A change makes the current spec the one for a rollback.
-        var kept = Deployed.Except(Removed).ToList();
-        var untouched = kept.Where(one => !changes.Exists(change => change.Name == one.Spec!.Name && change.Fields.Length > 0));
-        List<ServiceSpec?> specs = [.. kept.Select(one => one.Spec), .. untouched.Select(one => one.RollbackSpec ?? one.PreviousSpec)];
         FilePlan[] files = [Secrets, Configs];
         return
         [
@@ -136,8 +135,8 @@ internal sealed record StackPlan(
             .. from plan in files
             from file in plan.New
             select FilePlan.ArchiveText(file) is { } archive ? $"Would send {archive}" : $"Would create {plan.Kind} {file.Name}",
-            .. changes.Zip(Stack.Services, Describe),
-            .. files.SelectMany(plan => plan.Unused(specs, data, Prunes).Select(file => $"Would remove {plan.Kind} {file.Name}")),
+            .. check.Services.Zip(Stack.Services, Describe),
+            .. (check.Unused ?? []).Select(version => $"Would remove {version}"),
         ];
     }
 

@@ -38,13 +38,13 @@ public sealed class StackRemoval(EngineClient client, TimeProvider time, Action<
         foreach (var secret in secrets)
         {
             say($"Removing secret {secret.Spec?.Name}");
-            await client.RemoveSecretAsync(secret.ID, cancellation);
+            await UnlessGoneAsync(client.RemoveSecretAsync(secret.ID, cancellation));
         }
 
         foreach (var config in configs)
         {
             say($"Removing config {config.Spec?.Name}");
-            await client.RemoveConfigAsync(config.ID, cancellation);
+            await UnlessGoneAsync(client.RemoveConfigAsync(config.ID, cancellation));
         }
 
         foreach (var network in networks)
@@ -70,13 +70,18 @@ public sealed class StackRemoval(EngineClient client, TimeProvider time, Action<
         {
             Limit = MaxWait,
         };
+        await UnlessGoneAsync(retry.RunAsync(() => client.RemoveNetworkAsync(id, cancellation), cancellation));
+    }
+
+    private static async Task UnlessGoneAsync(Task removal)
+    {
         try
         {
-            await retry.RunAsync(() => client.RemoveNetworkAsync(id, cancellation), cancellation);
+            await removal;
         }
         catch (EngineClientException e) when (e.Status == HttpStatusCode.NotFound)
         {
-            // It is already gone.
+            // Another client has removed it, or the leader, which removes retired versions.
         }
     }
 }

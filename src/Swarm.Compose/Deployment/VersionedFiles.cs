@@ -1,4 +1,3 @@
-using System.Globalization;
 using Swarm.Api.Wire;
 using Swarm.Compose.Conversion;
 
@@ -22,8 +21,7 @@ internal sealed record DeployedFile(string Id, string Name, IReadOnlyDictionary<
 
 /// <summary>
 /// The versions of a stack's secrets or configs. Their content is immutable in a cluster, so changed content becomes a new
-/// object, named NAME.2, NAME.3 and so on, and the services are updated to use it. A version is removed when neither a
-/// service nor its rollback needs it.
+/// object, named NAME.2, NAME.3 and so on, and the services are updated to use it.
 /// </summary>
 internal sealed class VersionedFiles(string stack, IReadOnlyList<DeployedFile> deployed)
 {
@@ -55,8 +53,7 @@ internal sealed class VersionedFiles(string stack, IReadOnlyList<DeployedFile> d
             );
         }
 
-        var next = known.Count == 0 ? 1 : known.Max(one => NumberOf(file, one)) + 1;
-        var name = next == 1 ? file.Name : string.Create(CultureInfo.InvariantCulture, $"{file.Name}.{next}");
+        var name = new Model.VersionNames(file.Name, file.Key).After(known.Select(one => NumberOf(file, one)));
         return name.Length <= MaxNameLength
             ? name
             : throw new ComposeException($"name {name} exceeds {MaxNameLength} characters: use a shorter one");
@@ -67,19 +64,6 @@ internal sealed class VersionedFiles(string stack, IReadOnlyList<DeployedFile> d
     private bool BelongsToStack(DeployedFile file) => file.Labels.GetValueOrDefault(StackLabels.Namespace) == stack;
 
     /// <summary>Returns the version number, or 0 if the object is not a version of this file.</summary>
-    private static int NumberOf(StackFile file, DeployedFile deployed)
-    {
-        if (deployed.Name == file.Name)
-        {
-            return 1;
-        }
-
-        return
-            deployed.Name.StartsWith(file.Name + ".", StringComparison.Ordinal)
-            && deployed.Labels.GetValueOrDefault(StackLabels.Key) == file.Key
-            && int.TryParse(deployed.Name.AsSpan(file.Name.Length + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            && number > 1
-            ? number
-            : 0;
-    }
+    private static int NumberOf(StackFile file, DeployedFile deployed) =>
+        new Model.VersionNames(file.Name, file.Key).NumberOf(deployed.Name, deployed.Labels.GetValueOrDefault(StackLabels.Key));
 }

@@ -5,12 +5,34 @@ namespace Swarm.Api.Wire;
 /// <summary>The response to GET /swarm/stacks/NAME/deployments.</summary>
 /// <param name="IsRecording">Always true, for clients of 1.4, which otherwise record no deployment. It is deleted in 1.6.</param>
 /// <param name="Deployments">Oldest first.</param>
-public sealed record DeploymentHistory(bool IsRecording, DeploymentInfo[] Deployments);
+public sealed record DeploymentHistory(bool IsRecording, DeploymentInfo[] Deployments)
+{
+    /// <summary>Whether the manager reads <see cref="DeployRequest.Files"/>. One of 1.4 does not. Clients stop asking in 1.6.</summary>
+    public bool NumbersFiles { get; init; }
+}
 
 /// <summary>The body of POST /swarm/stacks/NAME/deployments.</summary>
 /// <param name="Removed">The ids of the services to remove.</param>
 /// <param name="InTheWay">Those of them that must go before others can begin.</param>
-public sealed record DeployRequest(DeployedService[]? Services, string[]? Removed, string[]? InTheWay, string? Message, bool StopJobs);
+public sealed record DeployRequest(DeployedService[]? Services, string[]? Removed, string[]? InTheWay, string? Message, bool StopJobs)
+{
+    /// <summary>Without them, the managers neither create nor retire a version of a secret or config.</summary>
+    public DeployedFiles? Files { get; init; }
+}
+
+/// <summary>The secrets and configs of a deployment.</summary>
+/// <param name="Prune">Whether the stack's other secrets and configs go when nothing needs them.</param>
+public sealed record DeployedFiles(FileVersion[]? Secrets, FileVersion[]? Configs, bool Prune);
+
+/// <summary>A secret or config, with either an id or content.</summary>
+/// <param name="Reference">The name by which the specs of the request refer to it.</param>
+/// <param name="ID">That of an existing version. If it is gone, the status is 410.</param>
+/// <param name="Content">It has the name of the first version. The manager finds or creates the version with this data.</param>
+public sealed record FileVersion(string? Reference, string? ID, SecretSpec? Content);
+
+/// <summary>The version that a deployment uses for a <see cref="FileVersion"/>.</summary>
+/// <param name="Kind">"secret" or "config".</param>
+public sealed record ChosenVersion(string Kind, string Reference, string ID, string Name);
 
 /// <param name="RegistryAuth">An X-Registry-Auth value for the nodes that pull its image.</param>
 public sealed record DeployedService(ServiceSpec? Spec, string? RegistryAuth);
@@ -20,7 +42,10 @@ public sealed record DeployedService(ServiceSpec? Spec, string? RegistryAuth);
 public sealed record StackRollbackRequest(int? To, bool DryRun, string? Message, bool StopJobs);
 
 /// <param name="Deployment">Is <c>null</c> if nothing changes. That of a dry run is not recorded, and has no number.</param>
-public sealed record DeployResponse(DeploymentInfo? Deployment, string[] Warnings);
+public sealed record DeployResponse(DeploymentInfo? Deployment, string[] Warnings)
+{
+    public ChosenVersion[]? Versions { get; init; }
+}
 
 /// <param name="ID">Differs from that of an earlier stack's deployment with the same number.</param>
 /// <param name="Kind">"release", "automatic" or "rollback".</param>

@@ -81,10 +81,22 @@ public sealed record StackSteps(
     ServiceSpec[]? Services,
     string[]? Filled = null,
     bool IsRecorded = false
-);
+)
+{
+    /// <summary>Asks for <see cref="StackCheck.Unused"/>.</summary>
+    public UsedVersions? Used { get; init; }
+}
+
+/// <summary>The names of the secrets and configs that a deployment uses.</summary>
+/// <param name="Removed">The ids of all services that it removes.</param>
+public sealed record UsedVersions(string? Stack, string[]? Secrets, string[]? Configs, bool Prune, string[]? Removed);
 
 /// <param name="Nodes">The id of the node that is to get the data of each filled volume.</param>
-public sealed record StackCheck(List<StackRefusal> Refusals, List<ServiceChange> Services, Dictionary<string, string>? Nodes = null);
+public sealed record StackCheck(List<StackRefusal> Refusals, List<ServiceChange> Services, Dictionary<string, string>? Nodes = null)
+{
+    /// <summary>The versions that go once the deployment has completed, such as "secret shop_key".</summary>
+    public string[]? Unused { get; init; }
+}
 
 public sealed record StackRefusal(string Kind, string Name, string Message);
 

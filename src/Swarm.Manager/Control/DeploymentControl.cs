@@ -128,6 +128,8 @@ public sealed class DeploymentControl(
 
     private (StoreTransaction, Deployment?) Decide(StoreView view, StackRelease release, List<ServiceSpec> specs)
     {
+        // The leader may have removed a retired version since the rehearsal.
+        specs.ForEach(spec => References.CheckFiles(view, spec));
         var steps = DeploymentPlan.Of(view, specs, release.StopsJobs);
         steps.AddRange(
             from service in view.ServicesOfStack(release.Stack)

@@ -14,15 +14,20 @@ internal static class References
 {
     internal static void Check(StoreView view, ServiceSpec spec, string? exceptService)
     {
-        var container = spec.Task.Container;
-        EnsureExist("secret", container.Secrets, reference => view.Secrets.Find(reference.Id)?.Annotations.Name);
-        EnsureExist("config", container.Configs, reference => view.Configs.Find(reference.Id)?.Annotations.Name);
+        CheckFiles(view, spec);
         ServiceNetworks.Check(view, spec);
         EnsurePortsFree(view, spec.Endpoint, exceptService);
         SiteConflicts.Check(view, spec, exceptService);
         var current = view.Services.Find(exceptService ?? "");
         SiteConsent.Check(view, spec, current);
         AccessRules.Check(view, spec, current?.Spec);
+    }
+
+    internal static void CheckFiles(StoreView view, ServiceSpec spec)
+    {
+        var container = spec.Task.Container;
+        EnsureExist("secret", container.Secrets, reference => view.Secrets.Find(reference.Id)?.Annotations.Name);
+        EnsureExist("config", container.Configs, reference => view.Configs.Find(reference.Id)?.Annotations.Name);
     }
 
     /// <summary>Returns whether <see cref="Check"/> may depend on other objects for this spec.</summary>

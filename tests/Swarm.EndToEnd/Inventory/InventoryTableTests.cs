@@ -146,7 +146,7 @@ public sealed class InventoryTableTests : IAsyncLifetime
         await File.WriteAllTextAsync($"{_lab.Folder}/compose.yaml", Compose);
         await _lab.RunAsync(
             $"""
-            echo 'REGISTRY={registry} V=$2 swarm stack deploy --prune --force --resolve-image never $1' >deploy; chmod +x deploy
+            echo 'REGISTRY={registry} V=$2 swarm stack deploy -d --prune --force --resolve-image never $1' >deploy; chmod +x deploy
             for v in runs stopped updated second third; do
                 mkdir $v; head -c 100000 /dev/urandom >$v/large
                 printf "FROM busybox\nENV BUILT=$v" | swarm build -q -t built-$v -

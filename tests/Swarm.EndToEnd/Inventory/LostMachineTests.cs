@@ -28,7 +28,7 @@ public sealed class LostMachineTests
               far: {image: registry.invalid/far, deploy: {replicas: 0}}
             volumes: {db: , uploads: }
             END
-            swarm stack deploy -c p/compose.yaml --resolve-image never shop; rm -r p
+            swarm stack deploy --detach -c p/compose.yaml --resolve-image never shop; rm -r p
             """
         );
         await lab.ExpectAsync(

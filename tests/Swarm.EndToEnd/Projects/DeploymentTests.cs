@@ -138,12 +138,23 @@ public sealed class DeploymentTests : ProjectLab
     }
 
     [Fact]
-    public async Task Stack_too_large_for_a_record_is_deployed_service_by_service()
+    public async Task Named_service_is_deployed_alone_and_a_full_deployment_follows()
     {
-        Compose($$"""  web: {<<: *box, deploy: {<<: *quick, labels: {large: {{new string('x', 460 << 10)}} } } }""");
-        Assert.Contains("each service is updated on its own", await ConvergeAsync(Resolve), StringComparison.Ordinal);
-        Assert.Equal("", await OkAsync("stack", "history", "--format", "{{.Number}}", "shop"));
-        Assert.Contains("no recorded deployment", (await RunAsync("stack", "rollback", "shop")).Error, StringComparison.Ordinal);
+        const string service = "{<<: *box, secrets: [key], deploy: *quick}";
+        Compose($"  web: {service}\n  other: {service}\nsecrets: {{key: {{file: ./key}}}}");
+        Write("key", "one");
+        await ConvergeAsync();
+        Write("key", "two");
+        Assert.DoesNotContain("shop_other", await OkAsync([.. Deploy("--dry-run"), "web"]), StringComparison.Ordinal);
+        await OkAsync([.. Deploy("--detach=false"), "web"]);
+        Assert.Equal("two", await InTaskAsync("cat /run/secrets/key", "shop_web"));
+        Assert.Equal("one", await InTaskAsync("cat /run/secrets/key", "shop_other"));
+        Assert.Contains("whole stack", (await RunAsync([.. Deploy("--prune"), "web"])).Error, StringComparison.Ordinal);
+
+        await ConvergeAsync();
+        Assert.Equal("two", await InTaskAsync("cat /run/secrets/key", "shop_other"));
+        Write("key", "three");
+        Assert.Contains("Would remove secret shop_key", await DeployAsync("--dry-run"), StringComparison.Ordinal);
     }
 
     private async Task BeginAsync()

@@ -143,7 +143,7 @@ public sealed partial class MountSpellingTests
 
         Write("stack.yaml", ComposeOf("stack"));
         Write("dockerstack.yaml", ComposeOf("dockerstack"));
-        await OkAsync("stack", "deploy", "--resolve-image", "never", "-c", $"{Folder}/stack.yaml", "stack");
+        await OkAsync("stack", "deploy", "--detach", "--resolve-image", "never", "-c", $"{Folder}/stack.yaml", "stack");
         await DockerAsync("stack", "deploy", "--resolve-image", "never", "-c", $"{Folder}/dockerstack.yaml", "dockerstack");
 
         static object SpecOf(Cell cell) =>

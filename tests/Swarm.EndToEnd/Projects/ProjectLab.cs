@@ -72,8 +72,9 @@ public abstract class ProjectLab : IAsyncLifetime
         File.WriteAllText($"{Folder}/{name}", text);
     }
 
+    /// <summary>The command returns at once, unless the flags have --detach=false.</summary>
     internal string[] Deploy(params string[] flags) =>
-        ["stack", "deploy", "-c", $"{Folder}/compose.yaml", "--resolve-image", "never", .. flags, "shop"];
+        ["stack", "deploy", "--detach", "-c", $"{Folder}/compose.yaml", "--resolve-image", "never", .. flags, "shop"];
 
     internal Task<string> DeployAsync(params string[] flags) => OkAsync(Deploy(flags));
 

@@ -1,0 +1,86 @@
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.History;
+using Swarm.Manager.Inventory;
+using Swarm.Model;
+using Swarm.Store;
+
+namespace Swarm.Manager.Deployments.Files;
+
+/// <summary>
+/// Decides which versions of a stack's secrets and configs go (docs/decisions/0046-secret-versions.md). A deployment retires those that
+/// it replaces, and a retired version is removed when nothing needs it.
+/// </summary>
+public static class FileRules
+{
+    internal static readonly PayloadKind[] Kinds = [PayloadKind.Secret, PayloadKind.Config];
+
+    /// <summary>Returns the names of the versions that go once a deployment has completed.</summary>
+    /// <param name="view">The state in which the services have their new specs.</param>
+    /// <param name="chosen">The names of the versions that the deployment uses.</param>
+    /// <param name="removed">The ids of the services that it removes.</param>
+    public static IEnumerable<string> UnusedAfter(
+        StoreView view,
+        PayloadKind kind,
+        string stack,
+        string[] chosen,
+        bool prunes,
+        string[] removed
+    )
+    {
+        var ids = chosen.Select(name => kind.FindByName(view, name)?.Id).OfType<string>().ToHashSet();
+        var services = view.Services.Where(service => !service.PendingDelete && !removed.Contains(service.Id));
+        return Retired(view, kind, stack)
+            .Concat(Replaced(view, kind, stack, ids, prunes))
+            .Where(version => !ids.Contains(version.Id) && !IsNeededBy(services, view, kind, version))
+            .Select(version => version.Annotations.Name);
+    }
+
+    /// <summary>Returns the retired versions that nothing needs now.</summary>
+    internal static IEnumerable<IPayload> Unused(StoreView view, PayloadKind kind, string stack)
+    {
+        // A service that is being removed still counts, so that `stack rm` finds the secrets that it has listed.
+        var services = view.Services.Concat(view.StagedServices());
+        var running = view.Tasks.Where(task => task.Status.State <= TaskState.Running);
+        return Retired(view, kind, stack)
+            .Where(version => !IsNeededBy(services, view, kind, version))
+            .Where(version => !running.Any(task => Mounts(task.Spec, kind, version)));
+    }
+
+    /// <summary>Returns the versions that a deployment retires. An entry that has left the compose files goes only by pruning.</summary>
+    /// <param name="chosen">The ids of the versions that it uses.</param>
+    internal static List<IPayload> Replaced(StoreView view, PayloadKind kind, string stack, HashSet<string> chosen, bool prunes)
+    {
+        // If a later deployment has retired the chosen version, the choice of that one holds.
+        var current = VersionsOf(view, kind, stack).Where(version => !IsRetired(version)).ToList();
+        var keys = current.Where(version => chosen.Contains(version.Id)).Select(KeyOf).ToHashSet();
+        return current.FindAll(version => !chosen.Contains(version.Id) && (prunes || keys.Contains(KeyOf(version)) || IsArchive(version)));
+    }
+
+    internal static IEnumerable<IPayload> Retired(StoreView view, PayloadKind kind, string stack) =>
+        VersionsOf(view, kind, stack).Where(IsRetired);
+
+    /// <summary>What a user or Docker's client has created has no key, and is no version.</summary>
+    internal static IEnumerable<IPayload> VersionsOf(StoreView view, PayloadKind kind, string stack) =>
+        kind.All(view).Where(one => StackOf(one) == stack && KeyOf(one) is not null);
+
+    internal static bool IsRetired(IPayload version) => version.Annotations.Labels.ContainsKey(ProjectLabels.Retired);
+
+    internal static string StackOf(IPayload version) => version.Annotations.Labels.GetValueOrDefault(StackName.Label, "");
+
+    internal static string? KeyOf(IPayload version) => version.Annotations.Labels.GetValueOrDefault(ProjectLabels.Key);
+
+    private static bool IsArchive(IPayload version) => version.Annotations.Labels.ContainsKey(ProjectLabels.Path);
+
+    /// <summary>Sent files stay for all revisions, and other versions only for the next rollback.</summary>
+    private static bool IsNeededBy(IEnumerable<Service> services, StoreView view, PayloadKind kind, IPayload version)
+    {
+        var specs = services.SelectMany(service => new[] { service.Spec, service.PreviousSpec, WayBack.Of(service)?.Spec });
+        return specs.OfType<ServiceSpec>().Any(spec => Mounts(spec.Task, kind, version) || HasUsersOf(spec))
+            || (IsArchive(version) && new DataInventory(view).NeedsOf(version.Id).Any());
+
+        bool HasUsersOf(ServiceSpec spec) => version is Secret && AccessLabels.NamesSecret(spec, version.Annotations.Name);
+    }
+
+    private static bool Mounts(TaskSpec spec, PayloadKind kind, IPayload version) =>
+        kind.References(spec.Container).Any(reference => reference.Id == version.Id);
+}
