@@ -18,7 +18,7 @@ namespace Swarm.Api.Stacks;
 /// <summary>Runs the steps of a deployment through the cluster's own controls, on a copy of its state.</summary>
 internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog networks, CancellationToken cancellation)
 {
-    /// <summary>Only deployments without a record read this label.</summary>
+    /// <summary>Only the name `docker` reads this label, and clients of 1.4 still change it.</summary>
     private const string DigestField = "Labels.swarm.stack.spec";
 
     private readonly StackCheck _check = new([], []);

@@ -36,7 +36,7 @@ internal sealed class DockerDeployment(EngineClient client, StackPlan plan, IRea
         };
     }
 
-    /// <summary>Keeps the digest that a job has, because the managers decide whether it runs, and any change would be a reason.</summary>
+    /// <summary>Leaves a job its digest in a recorded deployment, where the managers decide whether it runs.</summary>
     internal static ServiceSpec WithDigestOf(Service? existing, ServiceSpec spec) =>
         existing?.Spec?.Labels?.GetValueOrDefault(StackLabels.Spec) is { } digest
             ? spec with

@@ -125,12 +125,13 @@ public sealed class FileControl(IObjectStore store, IdSource ids)
             }
 
             var name = names.After(file.Kind.All(view).Select(NumberOf));
+            var wasFree = file.Kind.FindByName(view, name) is null;
             try
             {
                 var version = content with { Annotations = content.Annotations with { Name = name } };
                 return new(file, await new PayloadControl(store, ids, file.Kind).CreateAsync(version, cancellation), name);
             }
-            catch (ControlException e) when (e.Status == Conflict && attempt < Commits.MaxAttempts)
+            catch (ControlException e) when (e.Status == Conflict && wasFree && attempt < Commits.MaxAttempts)
             {
                 // Another deployment has taken the number, perhaps with the same content.
             }
