@@ -69,7 +69,9 @@ public sealed class StackTests(LabFixture lab) : IClassFixture<LabFixture>, IAsy
         Assert.Equal("shop_key\nshop_key.2", await lab.DockerOkAsync("m1", "secret", "ls", "--format", "{{.Name}}"));
         File.WriteAllText(Path.Combine(_folder.FullName, "key"), "third");
         await DeployAsync();
-        Assert.Equal("shop_key.2\nshop_key.3", await lab.DockerOkAsync("m1", "secret", "ls", "--format", "{{.Name}}"));
+        await lab.UntilAsync("the leader has removed the first version", async () =>
+            await lab.DockerOkAsync("m1", "secret", "ls", "--format", "{{.Name}}") == "shop_key.2\nshop_key.3" ? "yes" : null
+        );
 
         var removed = await SwarmAsync("stack", "rm", "shop");
         Assert.True(removed.ExitCode == 0, removed.ToString());

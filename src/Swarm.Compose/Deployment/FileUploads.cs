@@ -22,7 +22,9 @@ internal sealed class FileUploads(EngineClient client, StackPlan plan, DeployOut
         async Task<FileVersion[]> VersionsAsync(FilePlan known, IReadOnlyList<StackFile> files, Func<StackFile, Task<SecretSpec>> contentOf)
         {
             List<FileVersion> versions = [];
-            foreach (var file in files)
+
+            // External files that no stack has versioned are left out, because a certificate may be renewed meanwhile.
+            foreach (var file in files.Where(one => one.Content is not null || known.Versions[one.Key].Labels.ContainsKey(StackLabels.Key)))
             {
                 var version = known.Versions[file.Key];
                 var isSent = file.Content is not null && (sendsAll || known.New.Exists(one => one.Key == file.Key));
