@@ -6,10 +6,7 @@ namespace Swarm.Compose.Tests;
 
 public sealed class EmptiedValuesTests : IDisposable
 {
-    private readonly Files _files = new Files()
-        .With(".env", "URL=db://app:${PW}@db")
-        .With("web.env", "A=x${PW}")
-        .With("bare.env", "PW");
+    private readonly Files _files = new Files().With(".env", "URL=db://app:${PW}@db").With("web.env", "A=x${PW}").With("bare.env", "PW");
 
     public void Dispose() => _files.Dispose();
 

@@ -29,7 +29,10 @@ internal sealed class UnsetUses(ComposeProject project, IReadOnlyList<UnsetUse> 
             from kind in SharedKinds
             from name in NamesIn(service[kind])
             from use in InShared(path, kind, name)
-            select use with { IsShared = true };
+            select use with
+            {
+                IsShared = true,
+            };
         return converted.Where(use => use.Service == path).Concat(In(service.With("environment", null), path, [])).Concat(shared);
     }
 
