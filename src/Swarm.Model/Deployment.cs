@@ -39,8 +39,16 @@ public sealed record Deployment : VersionedRecord, IStoreObject
     public bool IsFirst { get; init; }
 
     /// <summary>One for each service of the stack's files, and for each that is removed.</summary>
-    [Key(9)]
+    [IgnoreMember]
     public ImmutableArray<DeploymentStep> Steps { get; init; } = [];
+
+    /// <summary>How <see cref="Steps"/> is stored unless <see cref="IsLarge"/>.</summary>
+    [Key(9)]
+    public ImmutableArray<DeploymentStep> PlainSteps
+    {
+        get => IsLarge ? [] : Steps;
+        init => Steps = value.IsDefaultOrEmpty ? Steps : value;
+    }
 
     /// <summary>The numbers of the deployments that a rollback undoes.</summary>
     [Key(10)]
@@ -63,6 +71,26 @@ public sealed record Deployment : VersionedRecord, IStoreObject
     /// <summary>Whether it has failed, and a later command has found the stack as its files describe it.</summary>
     [Key(15)]
     public bool IsAnswered { get; init; }
+
+    /// <summary>The number of the deployment that was still running when this one began, or 0.</summary>
+    [Key(16)]
+    public int Supersedes { get; init; }
+
+    /// <summary>Whether the leader undoes it if it fails.</summary>
+    [Key(17)]
+    public bool RollsBackOnFailure { get; init; }
+
+    /// <summary>Whether its steps fit into an entry of the log only when they are compressed.</summary>
+    [Key(18)]
+    public bool IsLarge { get; init; }
+
+    /// <summary>How <see cref="Steps"/> is stored if <see cref="IsLarge"/>.</summary>
+    [Key(19)]
+    public byte[] CompressedSteps
+    {
+        get => IsLarge ? StepCompression.Compress(Steps) : [];
+        init => Steps = value is [_, ..] ? StepCompression.Expand(value) : Steps;
+    }
 
     [IgnoreMember]
     public string? UniqueName => null;
@@ -157,6 +185,14 @@ public sealed record DeploymentStep : VersionedRecord
     /// <summary>Whether it waits for something that <see cref="Text"/> names. Otherwise a waiting step begins in the next round.</summary>
     [Key(16)]
     public bool IsBlocked { get; init; }
+
+    /// <summary>Whether its service, or one that it waited for in vain, was already down. Its failure then undoes no other step.</summary>
+    [Key(17)]
+    public bool IsExcused { get; init; }
+
+    /// <summary>Whether its service went back only because another one had.</summary>
+    [Key(18)]
+    public bool HasFollowed { get; init; }
 }
 
 public enum StepAction : byte

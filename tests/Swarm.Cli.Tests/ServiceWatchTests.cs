@@ -29,6 +29,7 @@ public sealed class ServiceWatchTests
     };
 
     private ServiceWatch _watch = new(isRollback: false);
+    private TaskInspect[] _tasks = [];
 
     [Fact]
     public void Service_converges_after_its_tasks_have_run_for_the_monitor_period()
@@ -66,7 +67,7 @@ public sealed class ServiceWatchTests
     [Theory]
     [InlineData("rejected", "No such image: nope:latest")]
     [InlineData("failed", "task: non-zero exit (1)")]
-    [InlineData("complete", "container exited")]
+    [InlineData("complete", "write restart: \"no\"")]
     public void Failed_task_without_a_replacement_ends_the_wait(string state, string error)
     {
         var ended = Task(state, state == "complete" ? "" : error, desired: "shutdown");
@@ -146,7 +147,7 @@ public sealed class ServiceWatchTests
         var earlier = new UpdateStatus { State = "rollback_started", StartedAt = DateTime.UnixEpoch };
         _watch = new ServiceWatch(isRollback: false, earlier);
         var now = earlier with { State = "rollback_completed", StartedAt = DateTime.UnixEpoch.AddMinutes(minutesLater) };
-        Assert.Equal(hasFailed, Look(0, Replicated with { UpdateStatus = now }, Task("running"))!.Failure is not null);
+        Assert.Equal(hasFailed, Look(0, Replicated with { UpdateStatus = now }, Task("running"))?.Failure is not null);
     }
 
     [Fact]
@@ -186,17 +187,44 @@ public sealed class ServiceWatchTests
     public void Run_that_the_managers_stopped_ends_the_wait()
     {
         var held = Job with { JobStatus = new JobStatus { Held = true } };
-        Assert.Equal(
-            "the run of job web ended with 0 out of 1 tasks complete",
-            Look(0, held, Task("shutdown", desired: "shutdown"))?.Failure
-        );
+        var stopped = Task("shutdown", desired: "shutdown");
+        Assert.Null(Look(0, held, stopped));
+        Assert.Equal("service web did not converge (0 out of 1 tasks complete): its run has ended", Look(3, held, stopped)?.Failure);
+    }
+
+    [Fact]
+    public void Job_on_a_silent_node_has_an_unknown_outcome()
+    {
+        var (job, silent) = (Job with { JobStatus = new() }, Task("running", "no response", desired: "shutdown") with { IsAwaited = true });
+        Assert.Null(Look(0, job, silent));
+        Assert.StartsWith("service web has an unknown outcome", Look(30, job, silent)?.Failure, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Longer_timeout_of_updates_also_holds_for_problems()
+    {
+        var labels = new Dictionary<string, string?> { [Model.UpdateDeadline.Label] = "2m" };
+        var patient = Replicated with { Spec = Replicated.Spec! with { Labels = labels } };
+        Assert.Null(Look(0, patient, Task("pending", "no suitable node")));
+        Assert.Null(Look(119, patient, Task("pending", "no suitable node")));
+        Assert.NotNull(Look(120, patient, Task("pending", "no suitable node"))?.Failure);
+    }
+
+    [Fact]
+    public void Global_service_needs_a_task_on_each_eligible_node()
+    {
+        var global = Replicated with { Spec = Replicated.Spec! with { Mode = new() { Global = new() } }, EligibleNodes = ["a", "b"] };
+        Assert.Null(Look(0, global, Task("running") with { NodeID = "a" }));
+        Assert.Null(Look(60, global, Task("running") with { NodeID = "a" }));
+        Assert.Equal(ServiceVerdict.Converged, Look(61, global with { EligibleNodes = ["a"] }, Task("running") with { NodeID = "a" }));
     }
 
     [Fact]
     public void Task_that_never_starts_ends_the_wait()
     {
+        Assert.Null(Look(0, Replicated, Task("starting")));
         Assert.Null(Look(899, Replicated, Task("starting")));
-        Assert.EndsWith("no progress for 15 minutes", Look(900, Replicated, Task("starting"))?.Failure, StringComparison.Ordinal);
+        Assert.EndsWith("no progress for 900s", Look(900, Replicated, Task("starting"))?.Failure, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -215,16 +243,24 @@ public sealed class ServiceWatchTests
         Assert.Equal("service web was rolled back: task x: exit 1", verdict?.Failure);
     }
 
+    /// <summary>A task that has changed since the last look gets the time of this one.</summary>
     private ServiceVerdict? Look(double seconds, Service service, params TaskInspect[] tasks)
     {
-        var progress = ServiceProgress.Of(service, tasks, text => text.Contains("db", StringComparison.Ordinal));
-        return _watch.Judge(service, progress, TimeSpan.FromSeconds(seconds));
+        var time = DateTime.UnixEpoch.AddDays(1).AddSeconds(seconds);
+        _tasks = [.. tasks.Select(task => Array.Find(_tasks, old => old.Status == task.Status) ?? task with { UpdatedAt = time })];
+        var expectsDependency = service.Spec!.Labels?.ContainsKey(Model.DependencyLabel.Name) == true;
+        return _watch.Look(service, _tasks, expectsDependency, TimeSpan.FromSeconds(seconds)).Verdict;
     }
 
     private static Service Updated(string state, string message) =>
         Replicated with
         {
-            UpdateStatus = new UpdateStatus { State = state, Message = message },
+            UpdateStatus = new UpdateStatus
+            {
+                State = state,
+                Message = message,
+                CompletedAt = state.EndsWith("completed", StringComparison.Ordinal) ? DateTime.UnixEpoch.AddDays(2) : null,
+            },
         };
 
     /// <param name="age">Age in seconds. Only the newest task of a slot counts.</param>

@@ -10,6 +10,7 @@ using Swarm.Images;
 using Swarm.Manager.Allocation;
 using Swarm.Manager.Control;
 using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Deployments.Records;
 using Swarm.Manager.Features;
 using Swarm.Manager.Features.Sites;
 using Swarm.Manager.Features.Updates;
@@ -217,8 +218,15 @@ internal static class ServiceEndpoints
     {
         var defaults = context.QueryParsedBool("insertDefaults");
         var view = await access.ReadAsync(context.RequestAborted);
+        var service = view.Service(context.RouteString("id"));
+        string[]? nodes = service.Spec.Mode is Model.ServiceMode.Global or Model.ServiceMode.GlobalJob
+            ? [.. StoredFacts.NodesFor(view, service).Select(node => node.Id)]
+            : null;
         await context.WriteJsonAsync(
-            ServiceWriter.Write(view, view.Service(context.RouteString("id")), defaults),
+            ServiceWriter.Write(view, service, defaults) with
+            {
+                EligibleNodes = nodes,
+            },
             SwarmJson.Default.Service
         );
     }

@@ -26,7 +26,7 @@ internal static class DeploymentEndpoints
         {
             var view = await access.ReadAsync(context.RequestAborted);
             var history = new DeploymentHistory(IsRecording: true, DeploymentWriter.HistoryOf(view, context.RouteString("name")));
-            await context.WriteJsonAsync(history with { NumbersFiles = true }, DeploymentJson.Default.DeploymentHistory);
+            await context.WriteJsonAsync(history with { ReadsAllFields = true }, DeploymentJson.Default.DeploymentHistory);
         });
         routes.MapGet("/swarm/stacks/{name}/deployments/{number}", async context =>
         {
@@ -80,6 +80,8 @@ internal static class DeploymentEndpoints
             InTheWay = [.. (asked.InTheWay ?? []).Intersect(asked.Removed ?? []).OfType<string>()],
             Message = asked.Message ?? "",
             StopsJobs = asked.StopJobs,
+            RollsBackOnFailure = asked.RollbackOnFailure,
+            AllowsRejected = asked.AllowRejected,
         };
         var control = access
             .ServicesWith(name => NetworkEndpoints.FindName(networks, name))
@@ -101,7 +103,8 @@ internal static class DeploymentEndpoints
         var (stack, cancellation) = (context.RouteString("name"), context.RequestAborted);
         var asked = await context.ReadJsonAsync(DeploymentJson.Default.StackRollbackRequest) ?? new(null, false, null, false);
         var (store, view) = (access.Store, await access.ReadAsync(cancellation));
-        var undo = DeploymentUndo.Of(view, stack, asked.To);
+        var choice = new UndoChoice(asked.Number, asked.To);
+        var undo = DeploymentUndo.Of(view, stack, choice);
         await undo.CheckFilesAsync(view, access.Tasks.Paths, cancellation);
         if (asked.DryRun)
         {
@@ -110,7 +113,16 @@ internal static class DeploymentEndpoints
         }
 
         var control = access.Services.For(ApiClient.Describe(context).Who).Deployments;
-        var deployment = await control.RollBackAsync(stack, asked.To, asked.Message ?? "", asked.StopJobs, cancellation);
+        var deployment = await control.RollBackAsync(
+            stack,
+            choice with
+            {
+                Number = undo.Numbers[^1],
+            },
+            asked.Message ?? "",
+            asked.StopJobs,
+            cancellation
+        );
         await RespondAsync(context, store, control, deployment, versions: null, () => undo.Remarks);
     }
 

@@ -1,6 +1,7 @@
 using Swarm.Api.Wire;
 using Swarm.Manager.Control;
 using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Migrations;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -13,7 +14,7 @@ public static class DeploymentWriter
     public static DeploymentInfo[] HistoryOf(StoreView view, string stack)
     {
         var history = view.DeploymentsOf(stack);
-        var undone = DeploymentUndo.UndoneIn(history);
+        var undone = UndoChoice.UndoneIn(history);
         return [.. history.Select(deployment => Write(view, deployment) with { IsUndone = undone.Contains(deployment.Number) })];
     }
 
@@ -31,7 +32,10 @@ public static class DeploymentWriter
             [.. deployment.Undoes],
             IsUndone: false,
             [.. deployment.Steps.Select(step => Write(deployment, step))]
-        );
+        )
+        {
+            RolledBackBy = deployment.RollbackIn(view.DeploymentsOf(deployment.Stack))?.Number,
+        };
 
     private static StepInfo Write(Deployment deployment, DeploymentStep step) =>
         new(
@@ -46,7 +50,10 @@ public static class DeploymentWriter
             step.ToImage,
             step.IsBuilt,
             step.Text
-        );
+        )
+        {
+            IsBlocked = OlderSteps.Adopted(step).IsBlocked,
+        };
 
     private static string StateOf(Deployment deployment, DeploymentStep step) =>
         step switch

@@ -52,6 +52,7 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
             {
                 await TryAsync("service", steps.Services, service => service.Name, service => CheckNeighboursAsync(service, before));
                 MarkJobs(before);
+                MarkRejectedImages(before);
             }
         }
 
@@ -98,6 +99,17 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
                 ReplacesTasks = runs,
                 RunsJob = runs,
             };
+        }
+    }
+
+    private void MarkRejectedImages(StoreView before)
+    {
+        RejectedImages? rejected = null;
+        for (var place = 0; place < _check.Services.Count; place++)
+        {
+            var spec = copy.Store.View.Services.FindByName(_check.Services[place].Name)?.Spec ?? new();
+            rejected ??= new(before, spec.Annotations.Labels.GetValueOrDefault(Model.StackName.Label, ""));
+            _check.Services[place] = _check.Services[place] with { Rejection = rejected.RefusalOf(spec) };
         }
     }
 

@@ -66,7 +66,9 @@ internal sealed class DrainWait(Session session, string nodeId)
             staying.ForEach(slot => Print($"{slot.Key} is still on the node{ProblemOf(slot)}"));
             missing.ForEach(slot => Print($"{slot.Key} does not run elsewhere yet{ProblemOf(slot)}"));
             lastSeen = staying.Count > 0 ? session.Time.GetTimestamp() : lastSeen;
-            var limit = missing.TrueForAll(slot => ProblemOf(slot).Length > 0) ? ServiceWatch.Timeout : ServiceWatch.SilentTimeout;
+            var limit = missing.TrueForAll(slot => ProblemOf(slot).Length > 0)
+                ? Model.Convergence.TimeLimits.DefaultWithProblem
+                : Model.UpdateDeadline.Default;
             if (staying.Count == 0 && missing.Count > 0 && session.Time.GetElapsedTime(lastSeen) >= limit)
             {
                 var problems = missing.Select(slot => $"{slot.Key} does not run elsewhere{ProblemOf(slot)}");

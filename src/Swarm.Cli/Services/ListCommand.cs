@@ -56,8 +56,14 @@ internal static class ListCommand
 
     /// <summary>Returns whether the last update failed or waits. The columns do not show it, since the old tasks run.</summary>
     private static bool HasTroubledUpdate(Service service) =>
-        service.UpdateStatus is { State: "paused" or "rollback_paused" }
-        || UpdateFacts.Of(service.UpdateStatus) is { HasCause: true } or { FailedSlots: > 0 } or { Wait: not Model.UpdateObstacle.None };
+        service.UpdateStatus switch
+        {
+            { State: "paused" or "rollback_paused" } or { Cause: not null } or { FailedSlots: > 0 } or { Wait: not null } => true,
+
+            // Docker's daemon has no revisions, and names a cause only in its message.
+            { ToRevision: null, Message: { } message } => message.Contains(" due to ", StringComparison.Ordinal),
+            _ => false,
+        };
 
     private static FieldList<Service> Fields() =>
         new()

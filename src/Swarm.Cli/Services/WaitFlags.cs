@@ -23,7 +23,7 @@ internal sealed class WaitFlags(FlagSet flags, bool detaches = false, bool isSca
     ) =>
         _detach.Value
             ? Task.FromResult(0)
-            : new Convergence(session) { IsScaling = isScaling, Before = before ?? [] }.WaitAsync(
+            : new ServiceWait(session) { IsScaling = isScaling, Before = before ?? [] }.WaitAsync(
                 services,
                 isQuiet || _quiet.Value,
                 cancellation,

@@ -35,6 +35,8 @@ internal static class DeployCommand
         var node = flags.Text("node", null, "Node for a project that assumes one machine");
         var message = flags.Text("message", 'm', DeploymentCommands.MessageHelp);
         var stopJobs = flags.Switch("stop-jobs", null, DeploymentCommands.StopJobsHelp);
+        var rollsBack = flags.Switch("rollback-on-failure", null, "Let the managers undo this deployment if it fails");
+        var allowsRejected = flags.Switch("allow-rejected", null, "Deploy an image although it was rolled back");
         var wait = new WaitFlags(flags, detaches: asDocker);
         var (usage, count) = asDocker ? ("STACK", ArgumentCount.Exactly(1)) : ("STACK [SERVICE...]", ArgumentCount.AtLeast(1));
         return new Command(usage, "Create or update a stack from compose files", flags, count, async call =>
@@ -50,9 +52,9 @@ internal static class DeployCommand
                 throw new CommandException("docker's stacks have no --force, --keep-data or --node: use `swarm stack deploy`");
             }
 
-            if (session.IsDocker && (stopJobs.Value || message.IsSet))
+            if (session.IsDocker && (stopJobs.Value || message.IsSet || rollsBack.Value || allowsRejected.Value))
             {
-                throw new CommandException("docker's stacks have no history, --message or --stop-jobs: use `swarm stack deploy`");
+                throw new CommandException("docker's stacks have no history, which that flag needs: use `swarm stack deploy`");
             }
 
             string[] names = [.. call.Arguments.Skip(1)];
@@ -88,7 +90,11 @@ internal static class DeployCommand
             var deployment = new StackDeployment(session.Engine, stack, options, Say, session.Error.WriteLine)
             {
                 Built = built,
-                Request = new(null, null, null, message.Value, stopJobs.Value),
+                Request = new(null, null, null, message.Value, stopJobs.Value)
+                {
+                    RollbackOnFailure = rollsBack.Value,
+                    AllowRejected = allowsRejected.Value,
+                },
                 Progress = new UploadBar(progress, session.Streams.IsTerminal ? session.Streams.Columns : null, session.Time).Show,
                 Build = () => StackBuilds.RunAsync(call, selected.Builds, built, wait.IsQuiet),
             };
@@ -157,6 +163,11 @@ internal static class DeployCommand
         var watch = new DeploymentWatch(session, stack, wait);
         var last = await watch.FollowAsync(recorded, cancellation);
         var outcome = await watch.ReportAsync(last, cancellation);
+        if (deployment.Request.RollbackOnFailure && last.RolledBackBy is { } rollback)
+        {
+            await watch.FollowRollbackAsync(rollback, cancellation);
+            return outcome;
+        }
 
         // The files of a service that has not begun cannot have arrived.
         if (!last.Services.Any(step => step.State is StepInfo.Waiting or StepInfo.NotBegun or StepInfo.Superseded))

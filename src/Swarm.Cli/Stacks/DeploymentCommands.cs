@@ -27,8 +27,7 @@ internal static class DeploymentCommands
                 var history = await ReadAsync(call, stack);
                 if (call.Arguments is [_, var number])
                 {
-                    var one = Array.Find(history, deployment => deployment.Number.ToString(CultureInfo.InvariantCulture) == number)
-                        ?? throw new CommandException($"stack {stack} has no deployment {number}");
+                    var one = Find(history, stack, number);
                     await DeploymentWatch.ExplainAsync(session, stack, one, call.Cancellation);
                     await ShowAsync(session, one, format.Value);
                     return 0;
@@ -48,7 +47,7 @@ internal static class DeploymentCommands
                     { "Message", "MESSAGE", deployment => deployment.Note },
                 };
                 const string table = "{{.Number}}\t{{.CreatedSince}}\t{{.Author}}\t{{.Verdict}}\t{{.Changes}}\t{{.Message}}";
-                await new ListFormat<DeploymentInfo>(fields, table).WriteAsync(session, format.Value, history);
+                await new ListFormat<DeploymentInfo>(fields, table).WriteAsync(session, format.Value, history.Deployments);
                 return 0;
             }
         );
@@ -62,16 +61,18 @@ internal static class DeploymentCommands
         var message = flags.Text("message", 'm', MessageHelp);
         var stopJobs = flags.Switch("stop-jobs", null, StopJobsHelp);
         var wait = new WaitFlags(flags);
-        return new Command("STACK", "Undo the last deployment of a stack", flags, ArgumentCount.Exactly(1), async call =>
+        return new Command("STACK [NUMBER]", "Undo the last deployment of a stack", flags, ArgumentCount.Between(1, 2), async call =>
         {
             var (session, stack) = (call.Session, call.Arguments[0]);
-            await ReadAsync(call, stack);
-            var request = new StackRollbackRequest(
-                to.Value is { } number ? int.CreateSaturating(number) : null,
-                dryRun.Value,
-                message.Value,
-                stopJobs.Value
-            );
+            var history = await ReadAsync(call, stack);
+            var named = call.Arguments is [_, var text] ? Find(history, stack, text) : null;
+            if (named is not null && !history.ReadsAllFields)
+            {
+                throw new CommandException("this manager would undo the last deployment whatever its number: upgrade it, or use --to");
+            }
+
+            var returnsTo = to.Value is { } number ? int.CreateSaturating(number) : (int?)null;
+            var request = new StackRollbackRequest(returnsTo, dryRun.Value, message.Value, stopJobs.Value) { Number = named?.Number };
             var (deployment, warnings) = await session.Engine.RollBackStackAsync(stack, request, call.Cancellation);
             Array.ForEach(warnings, session.Warn);
             var undone = $"deployment{(deployment!.Undoes.Length > 1 ? "s" : "")} {string.Join(", ", deployment.Undoes)} of stack {stack}";
@@ -99,7 +100,11 @@ internal static class DeploymentCommands
         });
     }
 
-    private static async Task<DeploymentInfo[]> ReadAsync(Invocation call, string stack)
+    private static DeploymentInfo Find(DeploymentHistory history, string stack, string number) =>
+        Array.Find(history.Deployments, deployment => deployment.Number.ToString(CultureInfo.InvariantCulture) == number)
+        ?? throw new CommandException($"stack {stack} has no deployment {number}");
+
+    private static async Task<DeploymentHistory> ReadAsync(Invocation call, string stack)
     {
         var (engine, filter) = (call.Session.Engine, StackDeployment.StackFilter(stack));
         if (string.IsNullOrWhiteSpace(stack) || (await engine.ServicesAsync(call.Cancellation, filter)).Count == 0)
@@ -107,9 +112,8 @@ internal static class DeploymentCommands
             throw new CommandException($"nothing found in stack: {stack}");
         }
 
-        var history = await engine.TryDeploymentsAsync(stack, call.Cancellation)
+        return await engine.TryDeploymentsAsync(stack, call.Cancellation)
             ?? throw new CommandException("this engine records no deployments: that needs Swarm's daemon");
-        return history.Deployments;
     }
 
     private static Task ShowAsync(Session session, DeploymentInfo deployment, string format)

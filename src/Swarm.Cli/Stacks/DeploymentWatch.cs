@@ -14,7 +14,7 @@ internal sealed class DeploymentWatch(Session session, string stack, WaitFlags w
     /// <summary>A node that does not answer must not hold up the command.</summary>
     private static readonly TimeSpan OutputTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly Convergence _tasks = new(session);
+    private readonly ServiceWait _tasks = new(session);
     private readonly Dictionary<string, string> _said = [];
 
     /// <summary>Returns one line for each service, with its name, its state and its image.</summary>
@@ -57,23 +57,22 @@ internal sealed class DeploymentWatch(Session session, string stack, WaitFlags w
         return deployment.Cause.Length == 0 ? 0 : 1;
     }
 
+    /// <summary>Follows and reports the rollback that has taken over from a failed deployment.</summary>
+    internal async Task FollowRollbackAsync(int number, CancellationToken cancellation)
+    {
+        var rollback = await Polling.AskAsync(session, () => session.Engine.DeploymentAsync(stack, number, cancellation), cancellation);
+        await session.Error.WriteLineAsync($"Undoing deployment {rollback.Undoes[0]} of stack {stack}");
+        await ReportAsync(await FollowAsync(rollback, cancellation), cancellation);
+    }
+
     /// <summary>Prints why a deployment has not completed, and what each service lacked.</summary>
     internal static async Task ExplainAsync(Session session, string stack, DeploymentInfo deployment, CancellationToken cancellation)
     {
         await session.Out.FlushAsync(cancellation);
-        foreach (
-            var step in deployment.Services.Where(step =>
-                step.Text.Length > 0 && !step.Text.StartsWith("waiting", StringComparison.Ordinal)
-            )
-        )
+        foreach (var step in deployment.Services.Where(step => step is { Text.Length: > 0, Waits: false }))
         {
-            var verb = step switch
-            {
-                { State: StepInfo.RolledBack } => " was rolled back:",
-                _ when step.Text.StartsWith("did not", StringComparison.Ordinal) => "",
-                _ => ":",
-            };
-            await session.Error.WriteLineAsync($"service {step.Name}{verb} {Model.TerminalText.Printable(step.Text)}");
+            var verb = step.State == StepInfo.RolledBack ? " was rolled back" : "";
+            await session.Error.WriteLineAsync($"service {step.Name}{verb}: {Model.TerminalText.Printable(step.Text)}");
             if (step is { IsJob: true, State: StepInfo.Failed })
             {
                 await ShowOutputAsync(session, stack, deployment, step, cancellation);
@@ -87,12 +86,15 @@ internal sealed class DeploymentWatch(Session session, string stack, WaitFlags w
         }
     }
 
-    private static bool IsHolding(DeploymentInfo deployment) =>
-        deployment.Cause.Length == 0
-        && deployment.Services.Any(step => step.State == StepInfo.Holding)
-        && !deployment.Services.Any(step =>
-            step is { IsChanged: true, State: StepInfo.Running or StepInfo.RollingBack } || step is { State: StepInfo.Waiting, Text: "" }
-        );
+    /// <summary>Returns whether only the promotion of canaries is missing.</summary>
+    private static bool IsHolding(DeploymentInfo deployment)
+    {
+        var steps = deployment.Services;
+        var isChanging = steps.Any(step => step is { IsChanged: true, State: StepInfo.Running or StepInfo.RollingBack });
+        var isAboutToBegin = steps.Any(step => step is { State: StepInfo.Waiting, Waits: false });
+        var hasFailed = deployment.Cause.Length > 0;
+        return steps.Any(step => step.State == StepInfo.Holding) && !isChanging && !isAboutToBegin && !hasFailed;
+    }
 
     private async Task<DeploymentInfo> ReadAsync(DeploymentInfo known, CancellationToken cancellation)
     {
@@ -117,7 +119,7 @@ internal sealed class DeploymentWatch(Session session, string stack, WaitFlags w
 
     private async Task SayWaitsAsync(DeploymentInfo deployment)
     {
-        var waiting = deployment.Services.Where(step => step is { State: StepInfo.Waiting, Text.Length: > 0 } && !wait.IsQuiet);
+        var waiting = deployment.Services.Where(step => step is { State: StepInfo.Waiting, Waits: true } && !wait.IsQuiet);
         foreach (var step in waiting.Where(step => _said.GetValueOrDefault(step.Name) != step.Text))
         {
             _said[step.Name] = step.Text;

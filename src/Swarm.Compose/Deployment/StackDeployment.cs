@@ -77,15 +77,31 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
         var plan = await StackPlan.MakeAsync(client, stack, options, cancellation);
         var check = (await plan.CheckAsync(client, SpecsOf(plan, history), cancellation)).Check
             ?? throw new ComposeException("this engine cannot do a dry run: that needs Swarm's daemon");
+        StackPlan.Refuse([.. Request.AllowRejected ? [] : RejectionsIn(check, plan.Stack)]);
         await ReportAsync(plan, namesRules: true, cancellation);
         check.Services.SelectMany(change => change.Warnings, (change, text) => $"{change.Name}: {text}").ToList().ForEach(_output.Warn);
         plan.Project?.Uploads.ForEach(upload => _output.Say($"Would send {DataUploads.TextOf(upload, upload.Open(cancellation).Size)}"));
         plan.Describe(check).ToList().ForEach(_output.Say);
     }
 
+    /// <summary>A dry run cannot know the images that the deployment would build.</summary>
+    private static IEnumerable<string> RejectionsIn(StackCheck check, Stack stack) =>
+        from change in check.Services
+        join service in stack.Services on change.Name equals service.Name
+        where change.Rejection is not null && !stack.Builds.Any(build => build.Image == service.Spec.TaskTemplate!.ContainerSpec!.Image)
+        select change.Rejection;
+
     /// <summary>Returns <c>null</c> only for Docker's way.</summary>
-    private async Task<DeploymentHistory?> HistoryAsync(CancellationToken cancellation) =>
-        options.AsDocker ? null : await RecordedDeployment.HistoryAsync(client, stack.Name, cancellation);
+    private async Task<DeploymentHistory?> HistoryAsync(CancellationToken cancellation)
+    {
+        var history = options.AsDocker ? null : await RecordedDeployment.HistoryAsync(client, stack.Name, cancellation);
+        if (Request.RollbackOnFailure && history is { ReadsAllFields: false })
+        {
+            throw new ComposeException("this manager cannot roll back on failure: upgrade it first");
+        }
+
+        return history;
+    }
 
     private ServiceSpecs SpecsOf(StackPlan plan, DeploymentHistory? history)
     {
@@ -122,7 +138,7 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
         var uploads = new FileUploads(client, plan, _output);
 
         // A manager of 1.4 records deployments without their files. From 1.6 on, only Docker's way creates versions here.
-        if (history is { NumbersFiles: true })
+        if (history is { ReadsAllFields: true })
         {
             return await uploads.DescribeAsync(sendsAll: false, cancellation);
         }

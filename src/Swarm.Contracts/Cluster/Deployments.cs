@@ -7,8 +7,8 @@ namespace Swarm.Api.Wire;
 /// <param name="Deployments">Oldest first.</param>
 public sealed record DeploymentHistory(bool IsRecording, DeploymentInfo[] Deployments)
 {
-    /// <summary>Whether the manager reads <see cref="DeployRequest.Files"/>. One of 1.4 does not. Clients stop asking in 1.6.</summary>
-    public bool NumbersFiles { get; init; }
+    /// <summary>Whether the manager reads the fields that requests have gained in 1.5. Clients stop asking in 1.6.</summary>
+    public bool ReadsAllFields { get; init; }
 }
 
 /// <summary>The body of POST /swarm/stacks/NAME/deployments.</summary>
@@ -18,6 +18,12 @@ public sealed record DeployRequest(DeployedService[]? Services, string[]? Remove
 {
     /// <summary>Without them, the managers neither create nor retire a version of a secret or config.</summary>
     public DeployedFiles? Files { get; init; }
+
+    /// <summary>Whether the managers undo this deployment if it fails.</summary>
+    public bool RollbackOnFailure { get; init; }
+
+    /// <summary>Whether it may bring back an image that was rolled back.</summary>
+    public bool AllowRejected { get; init; }
 }
 
 /// <summary>The secrets and configs of a deployment.</summary>
@@ -39,7 +45,11 @@ public sealed record DeployedService(ServiceSpec? Spec, string? RegistryAuth);
 
 /// <summary>The body of POST /swarm/stacks/NAME/rollback.</summary>
 /// <param name="To">The deployment whose result returns, or <c>null</c> to undo the last one.</param>
-public sealed record StackRollbackRequest(int? To, bool DryRun, string? Message, bool StopJobs);
+public sealed record StackRollbackRequest(int? To, bool DryRun, string? Message, bool StopJobs)
+{
+    /// <summary>The newest deployment to undo. The rollback is refused if another has come since.</summary>
+    public int? Number { get; init; }
+}
 
 /// <param name="Deployment">Is <c>null</c> if nothing changes. That of a dry run is not recorded, and has no number.</param>
 public sealed record DeployResponse(DeploymentInfo? Deployment, string[] Warnings)
@@ -69,6 +79,9 @@ public sealed record DeploymentInfo(
     public const string Running = "running",
         Completed = "completed",
         Rollback = "rollback";
+
+    /// <summary>The number of the rollback that has taken over in order to undo it.</summary>
+    public int? RolledBackBy { get; init; }
 
     /// <summary>The outcome as the history shows it.</summary>
     public string Verdict => IsUndone ? $"{Outcome}, undone" : Outcome;
@@ -123,6 +136,13 @@ public sealed record StepInfo(
 
     /// <summary>The names of what a rollback would change. Only a dry run has them.</summary>
     public string[]? Changes { get; init; }
+
+    /// <summary>Whether <see cref="Text"/> names something that it waits for. A manager of 1.4 leaves that out.</summary>
+    public bool? IsBlocked { get; init; }
+
+    /// <summary>The same for any manager. It is deleted in 1.6.</summary>
+    [JsonIgnore]
+    public bool Waits => IsBlocked ?? (State == Waiting && Text.Length > 0);
 
     public string ShortImage => Shorten(Image);
 

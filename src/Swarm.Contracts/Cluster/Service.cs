@@ -18,6 +18,9 @@ public sealed record Service
 
     /// <summary>An extension: the spec before the last change, if <see cref="PreviousSpec"/> only repeats <see cref="Spec"/>.</summary>
     public ServiceSpec? RollbackSpec { get; init; }
+
+    /// <summary>An extension: the ids of the nodes on which a global service or job should have a task. Lists leave it out.</summary>
+    public IReadOnlyList<string>? EligibleNodes { get; init; }
 }
 
 public sealed record Endpoint

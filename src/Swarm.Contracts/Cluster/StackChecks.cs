@@ -102,13 +102,15 @@ public sealed record StackRefusal(string Kind, string Name, string Message);
 
 /// <param name="Fields">The paths of the fields that change, without their values.</param>
 /// <param name="Leaves">The data that cannot follow the tasks to their new nodes.</param>
+/// <param name="Rejection">Says that its image was rolled back, so that only a deployment which allows that may bring it.</param>
 public sealed record ServiceChange(
     string Name,
     string[] Fields,
     bool ReplacesTasks,
     string[] Warnings,
     LeftData[]? Leaves = null,
-    bool RunsJob = false
+    bool RunsJob = false,
+    string? Rejection = null
 );
 
 /// <param name="Source">A volume or a path.</param>

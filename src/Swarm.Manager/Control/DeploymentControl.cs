@@ -21,6 +21,12 @@ public sealed record StackRelease(string Stack, IReadOnlyList<ServiceSpec> Servi
     public string Message { get; init; } = "";
 
     public bool StopsJobs { get; init; }
+
+    /// <inheritdoc cref="Deployment.RollsBackOnFailure"/>
+    public bool RollsBackOnFailure { get; init; }
+
+    /// <summary>Whether it may bring back <see cref="RejectedImages"/>.</summary>
+    public bool AllowsRejected { get; init; }
 }
 
 /// <summary>Records the deployments and rollbacks that users ask for. The leader carries them out.</summary>
@@ -34,9 +40,6 @@ public sealed class DeploymentControl(
 )
 {
     internal const int MaxMessageLength = 500;
-
-    /// <summary>The status that tells a client to change the services one by one.</summary>
-    private const int Unrecordable = 412;
 
     /// <summary>Bounds the wait for the leader's first round, which normally takes one commit.</summary>
     private static readonly TimeSpan FirstRound = TimeSpan.FromSeconds(10);
@@ -56,24 +59,22 @@ public sealed class DeploymentControl(
         return deployment;
     }
 
-    /// <param name="to">The deployment whose result returns, or <c>null</c> to undo the last one.</param>
+    /// <summary>Returns the rollback, which may be running already.</summary>
     /// <exception cref="ControlException">The request was rejected.</exception>
-    public Task<Deployment> RollBackAsync(string stack, int? to, string message, bool stopsJobs, CancellationToken cancellation) =>
+    public Task<Deployment> RollBackAsync(
+        string stack,
+        UndoChoice choice,
+        string message,
+        bool stopsJobs,
+        CancellationToken cancellation
+    ) =>
         store.CommitAsync(
             view =>
             {
-                var undo = DeploymentUndo.Of(view, stack, to);
-                if (
-                    view.RunningDeploymentOf(stack) is { FailedAt: null } running
-                    && !stopsJobs
-                    && running.Undoes.SequenceEqual(undo.Numbers)
-                )
-                {
-                    return (new StoreTransaction(), running);
-                }
-
-                var next = New(stack, message) with { Kind = DeploymentKind.Rollback, Steps = [.. undo.Steps], Undoes = [.. undo.Numbers] };
-                return Begin(view, next, stopsJobs);
+                var undo = DeploymentUndo.Of(view, stack, choice);
+                var running = view.RunningDeploymentOf(stack);
+                var isRepeated = running is { FailedAt: null } && running.Undoes.SequenceEqual(undo.Numbers);
+                return isRepeated && !stopsJobs ? (new(), running!) : Begin(view, undo.ToDeployment(New(stack, message)), stopsJobs);
             },
             nameTaken: null,
             cancellation
@@ -87,20 +88,28 @@ public sealed class DeploymentControl(
 
         bool IsExamined(StoreView view) =>
             view.Deployments.Find(deployment.Id) is not { Outcome: DeploymentOutcome.Running, FailedAt: null } running
-            || !running.Steps.Any(step => step is { State: StepState.Waiting, Text: "" });
+            || !running.Steps.Any(step => OlderSteps.Adopted(step) is { State: StepState.Waiting, IsBlocked: false });
     }
 
     private static (StoreTransaction, Deployment) Begin(StoreView view, Deployment next, bool stopsJobs)
     {
-        if (Codec.Serialize(next).Length > Succession.MaxBytes)
+        var transaction = new StoreTransaction();
+        return (transaction, Succession.Begin(view, transaction, Succession.Fitted(view, next), stopsJobs));
+    }
+
+    private static void EnsureAcceptable(StoreView view, StackRelease release, List<ServiceSpec> specs)
+    {
+        // A leader of 1.4 would not roll back. This gate is deleted in 1.6.
+        if (release.RollsBackOnFailure && ClusterLevel.Of(view.Nodes).ObstacleTo(Release.V1_5) is { } obstacle)
         {
-            throw new ControlException(
-                Unrecordable,
-                $"the changed services exceed the {Succession.MaxBytes >> 10} KiB that a deployment holds"
-            );
+            throw ControlException.Invalid($"{obstacle}, which cannot roll back on failure: upgrade or remove it first");
         }
 
-        return Succession.Begin(view, next, stopsJobs);
+        var rejected = new RejectedImages(view, release.Stack);
+        if (!release.AllowsRejected && specs.Select(rejected.RefusalOf).OfType<string>().ToList() is [_, ..] refusals)
+        {
+            throw ControlException.FailedPrecondition(string.Join('\n', refusals));
+        }
     }
 
     /// <summary>Returns whether a running deployment leads to the same result, as when CI repeats a cancelled command.</summary>
@@ -130,6 +139,7 @@ public sealed class DeploymentControl(
     {
         // The leader may have removed a retired version since the rehearsal.
         specs.ForEach(spec => References.CheckFiles(view, spec));
+        EnsureAcceptable(view, release, specs);
         var steps = DeploymentPlan.Of(view, specs, release.StopsJobs);
         steps.AddRange(
             from service in view.ServicesOfStack(release.Stack)
@@ -142,7 +152,8 @@ public sealed class DeploymentControl(
         var running = view.RunningDeploymentOf(release.Stack);
         if (running is not null && !release.StopsJobs && LeadsTo(running, steps, specs, view))
         {
-            return (new(), running);
+            var addsRollback = release.RollsBackOnFailure && !running.RollsBackOnFailure;
+            return (addsRollback ? new StoreTransaction().Update(running with { RollsBackOnFailure = true }) : new(), running);
         }
 
         if (running is null && !steps.Exists(step => step.Action >= StepAction.Apply))
@@ -151,7 +162,12 @@ public sealed class DeploymentControl(
             return (failed.Aggregate(new StoreTransaction(), (all, last) => all.Update(last with { IsAnswered = true })), null);
         }
 
-        var next = New(release.Stack, release.Message) with { Steps = [.. steps], IsFirst = !view.HasStack(release.Stack) };
+        var next = New(release.Stack, release.Message) with
+        {
+            Steps = [.. steps],
+            IsFirst = !view.HasStack(release.Stack),
+            RollsBackOnFailure = release.RollsBackOnFailure,
+        };
         return Begin(view, next, release.StopsJobs);
     }
 

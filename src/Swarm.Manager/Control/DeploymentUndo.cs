@@ -15,10 +15,16 @@ namespace Swarm.Manager.Control;
 /// <param name="Remarks">What these have done that stays.</param>
 public sealed record DeploymentUndo(List<int> Numbers, List<DeploymentStep> Steps, List<string> Remarks)
 {
-    /// <param name="to">The deployment whose result returns, or <c>null</c> to undo the last one that is in effect.</param>
-    public static DeploymentUndo Of(StoreView view, string stack, int? to)
+    public static DeploymentUndo Of(StoreView view, string stack, UndoChoice choice)
     {
-        var undone = Choose(view, stack, to);
+        if (view.DeploymentsOf(stack) is not [_, ..] history)
+        {
+            throw ControlException.NotFound(
+                $"stack {stack} has no recorded deployment: swarm service rollback undoes the change of one service"
+            );
+        }
+
+        var undone = choice.In(history);
         var undo = new DeploymentUndo(undone.ConvertAll(one => one.Number), [], []);
         var begun = undone
             .SelectMany(one => one.Steps)
@@ -51,17 +57,14 @@ public sealed record DeploymentUndo(List<int> Numbers, List<DeploymentStep> Step
         }
     }
 
-    /// <summary>Returns the numbers of the deployments that are undone. A rollback can be undone too.</summary>
-    public static HashSet<int> UndoneIn(List<Deployment> history)
-    {
-        HashSet<int> undone = [];
-        foreach (var rollback in Enumerable.Reverse(history).Where(one => one.Outcome == DeploymentOutcome.Completed))
+    /// <summary>Returns the record of this rollback, without a number.</summary>
+    internal Deployment ToDeployment(Deployment begun) =>
+        begun with
         {
-            undone.UnionWith(undone.Contains(rollback.Number) ? [] : rollback.Undoes);
-        }
-
-        return undone;
-    }
+            Kind = DeploymentKind.Rollback,
+            Steps = [.. Steps],
+            Undoes = [.. Numbers],
+        };
 
     /// <summary>Returns the release before some steps, with their settings undone unless these were changed again since.</summary>
     /// <param name="steps">Oldest first.</param>
@@ -96,50 +99,24 @@ public sealed record DeploymentUndo(List<int> Numbers, List<DeploymentStep> Step
             return StepSpecs.Of(service, new UpdateTerms(service).IsRollingBack ? StepAction.Watch : StepAction.None);
         }
 
+        // Settings that were changed since are kept, but a release cannot be.
+        var leavesRelease = target.Revision != service.History.Current;
+        if (leavesRelease && !steps.Exists(step => StepSpecs.HasRelease(service, step.To)))
+        {
+            throw ChangedSince(service);
+        }
+
         RollbackTarget.Check(view, service, target.Spec);
         return StepSpecs.Applying(service, target.Spec) with { To = target.Revision };
     }
 
-    private static List<Deployment> Choose(StoreView view, string stack, int? to)
+    private static ControlException ChangedSince(Service service)
     {
-        var history = view.DeploymentsOf(stack);
-        if (history.Count == 0)
-        {
-            throw ControlException.NotFound(
-                $"stack {stack} has no recorded deployment: swarm service rollback undoes the change of one service"
-            );
-        }
-
-        if (to is { } number)
-        {
-            return After(history, number);
-        }
-
-        var undone = UndoneIn(history);
-        var last = history.FindLast(one => one.Kind != DeploymentKind.Rollback && !undone.Contains(one.Number));
-        var isKnown = last is not null && history.Count(one => one.Number >= last.Number) == history[^1].Number - last.Number + 1;
-        if (!isKnown || last!.IsFirst)
-        {
-            throw ControlException.FailedPrecondition($"stack {stack} has no earlier deployment to return to");
-        }
-
-        return [last];
-    }
-
-    private static List<Deployment> After(List<Deployment> history, int number)
-    {
-        var (stack, later) = (history[0].Stack, history.FindAll(one => one.Number > number));
-        if (number == history[^1].Number)
-        {
-            throw ControlException.FailedPrecondition($"deployment {number} is the last one of stack {stack}");
-        }
-
-        if (number < 1 || later.Count != history[^1].Number - number)
-        {
-            var kept = string.Join(", ", history.Select(one => one.Number));
-            throw ControlException.FailedPrecondition($"stack {stack} cannot return to deployment {number}: its history has {kept}");
-        }
-
-        return later;
+        var (name, current) = (service.UniqueName, service.History.Current);
+        var author = service.History.Find(current)?.Author is [_, ..] known ? $" by {known}" : "";
+        return ControlException.FailedPrecondition(
+            $"service {name} has changed since, and the rollback would undo its revision {current}{author}: "
+                + $"see swarm service history {name}, and deploy the files of the release that you want"
+        );
     }
 }

@@ -20,8 +20,11 @@ public sealed record ConvergenceFacts(DateTimeOffset Time, ServiceMode Mode, int
     /// <summary>Whether it is a job that has no running task, and gets no further one.</summary>
     public bool IsRunOver { get; init; }
 
-    /// <summary>Whether tasks of an earlier spec run, and the orchestrator has yet to begin their update.</summary>
+    /// <summary>Whether the orchestrator has yet to act on the spec, as when tasks of an earlier one run without an update.</summary>
     public bool IsUpdateDue { get; init; }
+
+    /// <summary>If it is a job whose task may still be running on a node that is down, this says so, with the remedy.</summary>
+    public string? UnknownOutcome { get; init; }
 }
 
 public sealed record TaskFacts(string Id, TaskState State, TaskState DesiredState)

@@ -33,9 +33,13 @@ public static class ConvergenceJudge
     public static Verdict Judge(ConvergenceFacts facts, Patience? clock, DateTimeOffset now)
     {
         var progress = Progress.Of(facts);
-        var (verdict, counted) = facts.Update is { IsUnfinished: true } update
-            ? (OfUpdate(update, progress), ByOrchestrator(update, progress))
-            : (OfTasks(facts, progress), progress);
+        var (verdict, counted) = facts switch
+        {
+            { RunsBySchedule: true } => (new Verdict(Standing.Converged, progress), progress),
+            { UnknownOutcome: { } cause } => (new(Standing.Progressing, progress), new(progress.Done, progress.Wanted) { Problem = cause }),
+            { Update: { IsUnfinished: true } update } => (OfUpdate(update, progress), ByOrchestrator(update, progress)),
+            _ => (OfTasks(facts, progress), progress),
+        };
         if (verdict.Standing != Standing.Progressing)
         {
             return verdict;
@@ -48,7 +52,8 @@ public static class ConvergenceJudge
         }
 
         var reached = $"{progress.Done} out of {progress.Wanted} tasks{(facts.Mode.IsJob() ? " complete" : "")}";
-        return new(Standing.Stuck, progress, $"did not converge ({reached}): {problem}") { Clock = clock };
+        var outcome = facts.UnknownOutcome is null ? $"did not converge ({reached})" : "has an unknown outcome";
+        return new(Standing.Stuck, progress, $"{outcome}: {problem}") { Clock = clock };
     }
 
     private static Verdict OfUpdate(UpdateFacts update, Progress progress) =>
@@ -65,6 +70,7 @@ public static class ConvergenceJudge
         var isBlocked =
             update.Wait
             is UpdateObstacle.Placement
+                or UpdateObstacle.Dependency
                 or UpdateObstacle.Node
                 or UpdateObstacle.FailedMove
                 or UpdateObstacle.Retry
@@ -74,11 +80,6 @@ public static class ConvergenceJudge
 
     private static Verdict OfTasks(ConvergenceFacts facts, Progress progress)
     {
-        if (facts.RunsBySchedule)
-        {
-            return new(Standing.Converged, progress);
-        }
-
         if (!progress.IsComplete)
         {
             var hasGivenUpSlots = progress.IsFinal && facts.Update is { HasFailures: true, Phase: UpdatePhase.Completed };

@@ -41,11 +41,13 @@ internal static class StackPages
             return null;
         }
 
+        // The action undoes what its preview has shown, or nothing.
+        var choice = new UndoChoice(to is null ? UndoChoice.InEffect(history)?.Number : history[^1].Number, to);
         var target = new ActionTarget("stack", stack, history[^1].Key, PathOf(stack));
-        return new(to is { } number ? ReturnTo(number) : RollBack, target, EffectOf(view, stack, to), async (_, author, end) =>
+        return new(to is { } number ? ReturnTo(number) : RollBack, target, EffectOf(view, stack, choice), async (_, author, end) =>
         {
-            await DeploymentUndo.Of(view, stack, to).CheckFilesAsync(view, paths, end);
-            await services.For(author).Deployments.RollBackAsync(stack, to, "", stopsJobs: false, end);
+            await DeploymentUndo.Of(view, stack, choice).CheckFilesAsync(view, paths, end);
+            await services.For(author).Deployments.RollBackAsync(stack, choice, "", stopsJobs: false, end);
         }) { Question = to is null ? $"Roll back stack {stack}?" : $"Return stack {stack} to deployment {to}?" };
     }
 
@@ -53,11 +55,11 @@ internal static class StackPages
 
     private static string ReturnTo(int number) => $"Return to deployment {number}";
 
-    private static Html EffectOf(StoreView view, string stack, int? to)
+    private static Html EffectOf(StoreView view, string stack, UndoChoice choice)
     {
         try
         {
-            var undo = DeploymentUndo.Of(view, stack, to);
+            var undo = DeploymentUndo.Of(view, stack, choice);
             var changes =
                 from step in undo.Steps
                 where step.Staged is not null

@@ -73,8 +73,8 @@ internal sealed class Operator(SimulatedCluster world)
     /// <summary>Returns <c>null</c> if nothing changes.</summary>
     internal Deployment? Deploy(StackRelease release) => Request(() => _services.Deployments.DeployAsync(release, default));
 
-    internal Deployment RollBackStack(string stack, int? to = null) =>
-        Request(() => _services.Deployments.RollBackAsync(stack, to, message: "", stopsJobs: false, default));
+    internal Deployment RollBackStack(string stack, int? to = null, int? number = null) =>
+        Request(() => _services.Deployments.RollBackAsync(stack, new(number, to), message: "", stopsJobs: false, default));
 
     internal void Remove(string name) => Request(() => _services.RemoveAsync(name, default));
 

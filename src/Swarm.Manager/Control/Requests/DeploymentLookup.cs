@@ -16,6 +16,10 @@ public static class DeploymentLookup
     public static List<Deployment> DeploymentsOf(this StoreView view, string stack) =>
         [.. view.Deployments.In(ByStack)[stack].OrderBy(deployment => deployment.Number)];
 
+    /// <summary>Returns the rollback that has taken over from a deployment in order to undo it, or <c>null</c>.</summary>
+    public static Deployment? RollbackIn(this Deployment deployment, List<Deployment> history) =>
+        history.Find(next => next.Supersedes == deployment.Number && next.Undoes.SequenceEqual([deployment.Number]));
+
     internal static IEnumerable<Deployment> RunningDeployments(this StoreView view) => view.Deployments.In(Running);
 
     internal static Deployment? RunningDeploymentOf(this StoreView view, string stack) =>

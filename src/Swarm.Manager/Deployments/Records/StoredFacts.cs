@@ -12,14 +12,9 @@ namespace Swarm.Manager.Deployments.Records;
 /// <summary>Reads from the store what the judge of convergence needs.</summary>
 public static class StoredFacts
 {
-    /// <summary>Counts the nodes, because the orchestrator may not have created their tasks yet.</summary>
-    public static int WantedOf(StoreView view, Service service) =>
-        service.Spec.Mode switch
-        {
-            ServiceMode.Replicated => int.CreateSaturating(service.Spec.Replicas),
-            ServiceMode.ReplicatedJob => int.CreateSaturating(service.Spec.TotalCompletions),
-            _ => view.Nodes.Where(NodeHealth.TakesTasks).Count(EligibleNodes.Of(service.Spec.Task)),
-        };
+    /// <summary>Returns the nodes on which a global service should run. The orchestrator may not have created their tasks yet.</summary>
+    public static IEnumerable<Node> NodesFor(StoreView view, Service service) =>
+        view.Nodes.Where(NodeHealth.TakesTasks).Where(EligibleNodes.Of(service.Spec.Task));
 
     internal static ConvergenceFacts Of(StoreView view, Service service, DateTimeOffset now)
     {
@@ -35,11 +30,20 @@ public static class StoredFacts
             RunsBySchedule = service.Job is not null && CronSettings.IsScheduled(service.Spec),
             IsRunOver = service.Job is { IsHeld: true } && !StackJobs.IsRunning(view, service),
             IsUpdateDue = service is { Job: null, Update: null } && HasOldTasks(view, service),
+            UnknownOutcome = JobTasks.WaitOf(view, service)?.Text,
         };
     }
 
     internal static bool HasOldTasks(StoreView view, Service service) =>
         view.TasksOfService(service.Id).Where(task => task.DesiredState <= TaskState.Running).Any(new SpecDrift(view, service).HasDrifted);
+
+    private static int WantedOf(StoreView view, Service service) =>
+        service.Spec.Mode switch
+        {
+            ServiceMode.Replicated => int.CreateSaturating(service.Spec.Replicas),
+            ServiceMode.ReplicatedJob => int.CreateSaturating(service.Spec.TotalCompletions),
+            _ => NodesFor(view, service).Count(),
+        };
 
     private static UpdateFacts? UpdateOf(Service service) =>
         service.Update is not { } update

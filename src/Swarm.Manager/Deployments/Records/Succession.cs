@@ -11,24 +11,26 @@ internal static class Succession
     /// <summary>A step is written together with its deployment, and both must fit into one entry of the log.</summary>
     internal const int MaxBytes = 448 << 10;
 
+    private const int TooLarge = 412;
+
     internal static readonly int MaxKept = Thresholds.Current.Deployments;
 
     /// <summary>Numbers a deployment, and lets it take over from the one before.</summary>
+    /// <param name="transaction">Receives the changes.</param>
     /// <param name="stopsJobs">Whether the jobs that it would wait for are stopped.</param>
-    internal static (StoreTransaction Transaction, Deployment Begun) Begin(StoreView view, Deployment next, bool stopsJobs)
+    internal static Deployment Begin(StoreView view, StoreTransaction transaction, Deployment next, bool stopsJobs)
     {
-        var (transaction, history) = (new StoreTransaction(), view.DeploymentsOf(next.Stack));
+        var history = view.DeploymentsOf(next.Stack);
         var last = history.LastOrDefault();
         var number = (last?.Number ?? 0) + 1;
-        next = next with { Id = Deployment.IdOf(next.Stack, number), Number = number };
+        var running = last is { Outcome: DeploymentOutcome.Running } ? last : null;
+        next = next with { Id = Deployment.IdOf(next.Stack, number), Number = number, Supersedes = running?.Number ?? 0 };
         transaction.Create(next);
         if (last is not null)
         {
             // Writing it also proves that it is still the last one.
             transaction.Update(
-                last.Outcome == DeploymentOutcome.Running
-                    ? Ended(last, DeploymentOutcome.Superseded, $"deployment {number} has taken over", view.Now)
-                    : last
+                running is null ? last : Ended(last, DeploymentOutcome.Superseded, $"deployment {number} has taken over", view.Now)
             );
         }
 
@@ -54,7 +56,33 @@ internal static class Succession
             }
         }
 
-        return (transaction, next);
+        return next;
+    }
+
+    /// <summary>Returns the deployment in a form that fits into an entry of the log.</summary>
+    /// <exception cref="ControlException">There is none.</exception>
+    internal static Deployment Fitted(StoreView view, Deployment next)
+    {
+        if (Codec.Serialize(next).Length <= MaxBytes)
+        {
+            return next;
+        }
+
+        // A leader of 1.4 would find no steps in it. This gate is deleted in 1.6.
+        const string remedy = "deploy fewer services at a time, by naming them after the stack";
+        var excess = $"the changed services exceed the {MaxBytes >> 10} KiB that a deployment holds";
+        if (ClusterLevel.Of(view.Nodes).ObstacleTo(Release.V1_5) is { } obstacle)
+        {
+            throw new ControlException(TooLarge, $"{excess} while {obstacle}: upgrade that node, or {remedy}");
+        }
+
+        var large = next with { IsLarge = true };
+        if (Codec.Serialize(large).Length > MaxBytes)
+        {
+            throw new ControlException(TooLarge, $"even when compressed, {excess}: {remedy}");
+        }
+
+        return large;
     }
 
     /// <summary>A deployment that has failed keeps that outcome, whatever ends it. Its staged specs are never applied.</summary>

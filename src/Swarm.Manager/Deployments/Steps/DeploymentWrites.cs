@@ -1,3 +1,4 @@
+using Swarm.Manager.Deployments.Records;
 using Swarm.Manager.Loops;
 
 namespace Swarm.Manager.Deployments.Steps;
@@ -7,8 +8,13 @@ internal static class DeploymentWrites
 {
     internal static void Add(Draft result, ChangeBatch batch)
     {
-        var isUnchanged = ReferenceEquals(result.Deployment, result.Stored) && result.Writes.IsEmpty;
-        if (isUnchanged || !batch.HasRoom(result.Writes.Count + 1))
+        if (result.Successor is { } rollback)
+        {
+            Succession.Begin(result.View, batch.Transaction, rollback, stopsJobs: false);
+            return;
+        }
+
+        if (!result.HasChanges || !batch.HasRoom(result.Writes.Count + 1))
         {
             return;
         }

@@ -20,6 +20,9 @@ internal sealed record Draft(StoreView View, Deployment Stored, int Room, IdSour
     /// <summary>The other records that are committed with the deployment.</summary>
     internal ImmutableList<IStoreObject> Writes { get; private init; } = [];
 
+    /// <summary>The rollback that takes over from the deployment. A draft that has one changes nothing else.</summary>
+    internal Deployment? Successor { get; init; }
+
     /// <summary>By the names of the steps. The next round continues with them.</summary>
     internal required ImmutableDictionary<string, Patience> Clocks { get; init; }
 
@@ -30,6 +33,8 @@ internal sealed record Draft(StoreView View, Deployment Stored, int Room, IdSour
     internal ImmutableList<(DeploymentStep Step, StepEvent Event)> Taken { get; init; } = [];
 
     internal bool HasRoom => Writes.Count < Math.Max(Room, 1);
+
+    internal bool HasChanges => !ReferenceEquals(Deployment, Stored) || !Writes.IsEmpty;
 
     internal bool HasFailed => Deployment.FailedAt is not null;
 

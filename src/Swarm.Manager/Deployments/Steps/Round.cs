@@ -34,12 +34,12 @@ internal static class Round
     private static Draft Begin(Draft draft)
     {
         var waiting = draft.Steps.Where(step => step.State == StepState.Waiting).ToList();
-        if (TurnEvents.EarlierJob(draft) is { } blocked)
+        if (TurnEvents.EarlierJob(draft) is { } job)
         {
-            return TakeAll(draft, waiting, (_, _) => blocked);
+            return TakeAll(draft, waiting, (current, step) => TurnEvents.WaitsForJob(current, step, job));
         }
 
-        draft = TakeAll(draft, waiting.Where(step => step.Action == StepAction.Watch), (_, _) => new(StepEvent.WatchDue));
+        draft = TakeAll(draft, waiting.Where(step => step.Action == StepAction.Watch), TurnEvents.Due);
         List<DeploymentStep> due = [];
         foreach (var step in waiting.Where(step => step.Action == StepAction.Apply))
         {
@@ -92,9 +92,33 @@ internal static class Round
             return draft;
         }
 
+        if (draft.HasFailed && draft.Deployment.RollsBackOnFailure)
+        {
+            return RollBack(draft);
+        }
+
         return lost is null
             ? Ended(draft, DeploymentOutcome.Completed, "")
             : Ended(draft, DeploymentOutcome.Superseded, $"service {lost.Name}: {lost.Text}");
+    }
+
+    /// <summary>The rollback begins in the transaction that ends the deployment, so no other command can come between them.</summary>
+    private static Draft RollBack(Draft draft)
+    {
+        // It is planned from the store, which must have the outcome of each step first.
+        if (draft.HasChanges)
+        {
+            return draft;
+        }
+
+        var (rollback, obstacle) = FailureRollback.Of(draft);
+        if (rollback is not null)
+        {
+            return draft with { Successor = rollback };
+        }
+
+        var cause = $"{draft.Deployment.Cause}; the deployment was not undone, because {obstacle}";
+        return Ended(draft with { Deployment = draft.Deployment with { Cause = cause } }, DeploymentOutcome.Failed, cause);
     }
 
     private static Draft Ended(Draft draft, DeploymentOutcome outcome, string cause) =>
@@ -118,6 +142,8 @@ internal static class Round
             State = state,
             Text = seen.Text,
             IsBlocked = seen.Event is StepEvent.Blocked or StepEvent.Stranded,
+            IsExcused = step.IsExcused || seen.Excuses,
+            HasFollowed = step.HasFollowed || transition.Effect is StepEffect.RollBackService or StepEffect.RestoreSpec,
             FailedTaskId = seen.FailedTaskId ?? step.FailedTaskId,
         };
         var after = StepEffects.Apply(draft.With(next), next, transition);

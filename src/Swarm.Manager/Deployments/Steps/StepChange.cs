@@ -48,6 +48,13 @@ internal static class StepChange
         return draft.Writing(isAdmitted ? DependencyGate.Admitted(after) : after).With(begun);
     }
 
+    /// <summary>Returns a service with an earlier spec that replaces no task. A job does not run for it.</summary>
+    internal static Service Restored(Draft draft, Service service, ServiceSpec spec)
+    {
+        var left = SpecParts.IsOtherRelease(service.Spec, spec) ? Revisions.Judged(service, isRejected: true) : service;
+        return ServiceWrites.Restored(draft.View, left, DeploymentPlan.WithRestartsOf(service, spec), draft.Deployment.Author);
+    }
+
     private static Service Created(Draft draft, ServiceSpec spec)
     {
         ServiceWrites.EnsureFree(draft.View, spec);
@@ -90,10 +97,9 @@ internal static class StepChange
             return Revisions.Return(service, spec, new() { To = step.To }, draft.Now);
         }
 
-        spec = DeploymentPlan.WithRestartsOf(service, spec);
         return draft.Deployment.Kind == DeploymentKind.Rollback
-            ? ServiceWrites.Restored(draft.View, service, spec, draft.Deployment.Author)
-            : ServiceWrites.Updated(draft.View, service, spec, draft.Deployment.Author);
+            ? Restored(draft, service, spec)
+            : ServiceWrites.Updated(draft.View, service, DeploymentPlan.WithRestartsOf(service, spec), draft.Deployment.Author);
     }
 
     /// <summary>

@@ -27,6 +27,8 @@ internal static class StepEffects
         var cause = happened switch
         {
             StepEvent.ServiceRollsBack or StepEvent.RollbackCompleted or StepEvent.RollbackStuck => $"service {step.Name} was rolled back",
+            StepEvent.OutcomeUnknown => $"the outcome of job {step.Name} is unknown",
+            StepEvent.BlockedTooLong when !step.HasBegun => $"service {step.Name} could not begin",
             _ when step.IsJob => $"job {step.Name} has failed",
             _ => $"service {step.Name} has failed",
         };
@@ -46,12 +48,7 @@ internal static class StepEffects
                 WindDownEvents.CauseOf(draft.Deployment)
             ),
             StepEffect.RollBackService => RollingBack(draft, step, service),
-            StepEffect.RestoreSpec => ServiceWrites.Restored(
-                draft.View,
-                service,
-                DeploymentUndo.TargetOf(service, [step]).Spec,
-                draft.Deployment.Author
-            ),
+            StepEffect.RestoreSpec => StepChange.Restored(draft, service, DeploymentUndo.TargetOf(service, [step]).Spec),
             _ => throw new ArgumentOutOfRangeException(nameof(effect)),
         };
 

@@ -29,6 +29,9 @@ internal enum StepEvent
 
     /// <summary>Its update is paused, its tasks do not converge, or the rollback that it has asked for is stuck.</summary>
     GivenUp,
+
+    /// <summary>Its job may still be running on a node that has been down for too long.</summary>
+    OutcomeUnknown,
     Converged,
     ServiceRollsBack,
     RollbackCompleted,
@@ -46,7 +49,7 @@ internal enum StepEvent
     /// <summary>Another step's service rolls back, and this one returns to its earlier release.</summary>
     Follows,
 
-    /// <summary>The same, if that replaces no task.</summary>
+    /// <summary>The same for a job, and for a service whose tasks need not be replaced for that.</summary>
     FollowsAtOnce,
     CannotFollow,
 }
@@ -60,6 +63,9 @@ internal sealed record Observation(StepEvent Event, string Text = "")
 
     /// <summary>When time alone completes the step.</summary>
     internal DateTimeOffset? NextLook { get; init; }
+
+    /// <inheritdoc cref="Model.DeploymentStep.IsExcused"/>
+    internal bool Excuses { get; init; }
 
     /// <summary>The task whose failure has ended the step, if the event knows one.</summary>
     internal string? FailedTaskId { get; init; }

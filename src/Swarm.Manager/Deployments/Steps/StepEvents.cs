@@ -1,5 +1,6 @@
 using Swarm.Manager.Deployments.Records;
 using Swarm.Manager.Features.Dependencies;
+using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Model.Convergence;
 
@@ -87,15 +88,17 @@ internal static class StepEvents
             { Kind: UpdateKind.Update, Phase: not UpdatePhase.Completed } => new(
                 draft.HasRoom ? StepEvent.UpdateStuck : StepEvent.Progressing
             ),
+            _ when JobTasks.WaitOf(draft.View, service) is not null => new(StepEvent.OutcomeUnknown, verdict.Reason),
             _ => new(StepEvent.GivenUp, verdict.Reason) { FailedTaskId = verdict.Progress.FailedTaskId },
         };
 
-    /// <summary>A service that the deployment does not change must not keep the others from their release.</summary>
+    /// <summary>A service that is unchanged, or was already down, must not keep the others from their release.</summary>
     private static bool MustFailLast(Draft draft, DeploymentStep step)
     {
-        var changes = draft.Stored.Steps.Where(other => other.Action == StepAction.Apply);
-        return step.Action == StepAction.Watch
-            && changes.Any(other => other is { State: StepState.Running, IsBlocked: false } or { State: StepState.Holding });
+        var changes = draft.Stored.Steps.Where(other => other is { Action: StepAction.Apply, IsExcused: false });
+        var areAtWork = changes.Any(other => other is { State: StepState.Running, IsBlocked: false });
+        var awaitPromotion = changes.Any(other => other.State == StepState.Holding);
+        return step.Action == StepAction.Watch ? areAtWork || awaitPromotion : step.IsExcused && areAtWork;
     }
 
     private static Verdict Judge(Draft draft, Service service, Patience? clock) =>

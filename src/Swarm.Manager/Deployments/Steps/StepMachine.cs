@@ -44,6 +44,7 @@ internal static class StepMachine
         new(UnderWay, StepEvent.Progressing, Running),
         new(UnderWay, StepEvent.UpdateStuck, Running, StepEffect.StopUpdate),
         new(UnderWay, StepEvent.GivenUp, Failed, StepEffect.FailDeployment),
+        new(UnderWay, StepEvent.OutcomeUnknown, Failed, StepEffect.FailDeployment),
         new(UnderWay, StepEvent.Converged, Done),
         new(UnderWay, StepEvent.ServiceRollsBack, RollingBack, StepEffect.FailDeployment),
         new(UnderWay, StepEvent.RollbackCompleted, RolledBack, StepEffect.FailDeployment),

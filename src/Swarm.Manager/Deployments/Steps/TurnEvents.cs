@@ -1,26 +1,39 @@
 using Swarm.Manager.Control;
 using Swarm.Manager.Deployments.Records;
 using Swarm.Manager.Features.Dependencies;
+using Swarm.Manager.Loops;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 using Swarm.Model.Convergence;
+using Swarm.Rpc.Work;
 
 namespace Swarm.Manager.Deployments.Steps;
 
 /// <summary>Says whether the turn of a waiting step has come, or what it waits for.</summary>
 internal static class TurnEvents
 {
-    /// <summary>Returns what blocks all steps if a job of an earlier deployment still runs, or else <c>null</c>.</summary>
-    internal static Observation? EarlierJob(Draft draft)
+    /// <summary>Returns the job of an earlier deployment that may still be running, and so blocks all steps, or <c>null</c>.</summary>
+    internal static Service? EarlierJob(Draft draft)
     {
         var hasBegun = draft.Steps.Any(step => step is { Action: not StepAction.None, State: not StepState.Waiting });
-        if (hasBegun || StackJobs.InTheWayOf(draft.View, draft.Deployment).FirstOrDefault() is not { } job)
+        return hasBegun ? null : StackJobs.InTheWayOf(draft.View, draft.Deployment).FirstOrDefault();
+    }
+
+    /// <summary>A running job has no deadline. One on a node that is down may never report its end.</summary>
+    internal static Observation WaitsForJob(Draft draft, DeploymentStep step, Service job)
+    {
+        var waits = $"waiting for job {job.UniqueName} of an earlier deployment";
+        if (JobTasks.WaitOf(draft.View, job) is not { } silence)
         {
-            return null;
+            var isStopping = job.Job is { IsHeld: true, LetsTasksFinish: false };
+            return new(StepEvent.Blocked, isStopping ? $"{waits} to stop" : $"{waits} to end; --stop-jobs would stop it");
         }
 
-        var hint = job.Job is { IsHeld: true, LetsTasksFinish: false } ? "to stop" : "to end; --stop-jobs would stop it";
-        return new(StepEvent.Blocked, $"waiting for job {job.UniqueName} of an earlier deployment {hint}");
+        var (clock, problem) = Count(draft, step, job.Spec, new(0, 1) { Problem = silence.Text });
+        return problem is null || draft.HasFailed
+            ? new(StepEvent.Blocked, $"{waits}: {silence.Cause}") { Clock = clock }
+            : new(StepEvent.BlockedTooLong, $"did not begin: the outcome of job {job.UniqueName} is unknown: {problem}");
     }
 
     /// <summary>Returns what keeps a step from changing its service, or <c>null</c> if its turn has come.</summary>
@@ -42,10 +55,17 @@ internal static class TurnEvents
         return null;
     }
 
+    /// <summary>The turn of a step has come. It notes whether its service is down already, as `swarm doctor` would say.</summary>
     internal static Observation Due(Draft draft, DeploymentStep step)
     {
-        var returnsJob = draft.Deployment.Kind == DeploymentKind.Rollback && step.Staged!.Mode.IsJob();
-        return new(returnsJob ? StepEvent.JobReturnDue : StepEvent.ChangeDue);
+        var happened = step switch
+        {
+            { Action: StepAction.Watch } => StepEvent.WatchDue,
+            _ when draft.Deployment.Kind == DeploymentKind.Rollback && step.Staged!.Mode.IsJob() => StepEvent.JobReturnDue,
+            _ => StepEvent.ChangeDue,
+        };
+        var trouble = draft.ServiceOf(step) is { } service ? ServiceTrouble.Of(draft.View, service, draft.Now) : null;
+        return new(happened) { Excuses = trouble is { Level: FindingLevel.Failure } };
     }
 
     /// <summary>The cluster has refused the spec of a step whose turn had come.</summary>
@@ -83,13 +103,14 @@ internal static class TurnEvents
             return blocked;
         }
 
+        var wasDown = other is not { HasBegun: true, IsExcused: false };
         var (clock, problem) = Count(draft, step, spec, ProgressOf(draft, dependency));
         return problem is null
             ? blocked with
             {
                 Clock = clock,
             }
-            : new(StepEvent.BlockedTooLong, $"did not begin: {reason}{UpdateFailure.Detail(problem)}");
+            : new(StepEvent.BlockedTooLong, $"did not begin: {reason}{UpdateFailure.Detail(problem)}") { Excuses = wasDown };
     }
 
     /// <summary>A dependency that is missing, or unmet although it has converged, is a problem that needs no further words.</summary>

@@ -49,14 +49,16 @@ internal static class WindDownEvents
         return getsTasks && Progress.Of(StoredFacts.Of(draft.View, created, draft.Now)).Done == 0;
     }
 
-    private static bool LeadsBack(DeploymentStep step) => step.State is StepState.RollingBack or StepState.RolledBack;
+    private static bool LeadsBack(DeploymentStep step) =>
+        step is { State: StepState.RollingBack or StepState.RolledBack, IsExcused: false };
 
+    /// <summary>A job cannot ask to follow, and would otherwise run the rejected release at each scheduled time.</summary>
     private static bool FollowsRollbacks(DeploymentStep step, Service service)
     {
         var isInEffect = step is { Action: StepAction.Apply, State: StepState.Running or StepState.Holding or StepState.Done };
         var hasWayBack = step.From > 0 && step.From != step.To;
-        var asksForIt = service is { Job: null, Spec.Update.FailureAction: FailureAction.Rollback };
-        return isInEffect && hasWayBack && asksForIt && StepSpecs.HasRelease(service, step.To);
+        var follows = service.Job is null ? service.Spec.Update?.FailureAction == FailureAction.Rollback : step.State == StepState.Done;
+        return isInEffect && hasWayBack && follows && StepSpecs.HasRelease(service, step.To);
     }
 
     private static Observation Following(Draft draft, DeploymentStep step, Service service)
@@ -65,9 +67,11 @@ internal static class WindDownEvents
         {
             var target = DeploymentUndo.TargetOf(service, [step]);
             RollbackTarget.Check(draft.View, service, target.Spec);
-            return target.Revision == service.History.Current
-                ? new(StepEvent.FollowsAtOnce, $"update rolled back due to {CauseOf(draft.Deployment)}")
-                : new(StepEvent.Follows, step.Text);
+            var replacesTasks = service.Job is null && target.Revision != service.History.Current;
+            var what = step.IsJob ? "it has run, and got its earlier specification again" : "update rolled back";
+            return replacesTasks
+                ? new(StepEvent.Follows, step.Text)
+                : new(StepEvent.FollowsAtOnce, $"{what} due to {CauseOf(draft.Deployment)}");
         }
         catch (ControlException refusal)
         {

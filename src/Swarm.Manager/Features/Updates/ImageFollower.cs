@@ -179,7 +179,9 @@ public sealed class ImageFollower(IObjectStore store, ClusterImages images, IOut
             {
                 if (AutomaticDeployment.Of(view, service, found) is { } deployment)
                 {
-                    return (Succession.Begin(view, deployment, stopsJobs: false).Transaction.Update(service), check);
+                    var transaction = new StoreTransaction();
+                    Succession.Begin(view, transaction, deployment, stopsJobs: false);
+                    return (transaction.Update(service), check);
                 }
 
                 service = UpdateRules.Start(service, found, view.Now);

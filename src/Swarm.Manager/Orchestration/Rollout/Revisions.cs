@@ -127,7 +127,7 @@ internal static class Revisions
     }
 
     /// <summary>Records a verdict on the current release, which the revisions of its restarts share.</summary>
-    private static Service Judged(Service service, bool isRejected) =>
+    internal static Service Judged(Service service, bool isRejected) =>
         service with
         {
             History = RevisionArchive.Rewrite(service, (revision, spec) =>

@@ -2,6 +2,7 @@ using System.Net;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Compose.Deployment;
+using Swarm.Model.Convergence;
 using WireTask = Swarm.Api.Wire.TaskInspect;
 
 namespace Swarm.Cli.Services;
@@ -9,7 +10,7 @@ namespace Swarm.Cli.Services;
 /// <summary>
 /// Waits until services match their specs or have failed to, and prints the progress. Ctrl-C ends the wait and leaves the services alone.
 /// </summary>
-internal sealed class Convergence(Session session)
+internal sealed class ServiceWait(Session session)
 {
     private readonly EngineClient _client = session.Engine;
 
@@ -149,22 +150,21 @@ internal sealed class Convergence(Session session)
             return ServiceVerdict.Failed($"service {waited.Name} was removed before it converged");
         }
 
-        var progress = ServiceProgress.Of(service, tasks, text => text.Split(' ', ',').Any(awaited.Contains));
+        var dependencies = Model.DependencyLabel.TryParse(service.Spec?.Labels?.GetValueOrDefault(Model.DependencyLabel.Name)) ?? [];
+        var expectsDependency = dependencies.Any(other => awaited.Contains(other.Service));
+        var (progress, verdict) = waited.Watch.Look(service, tasks, expectsDependency, session.Time.GetElapsedTime(_start));
         if (!quiet)
         {
-            var line = $"overall progress: {progress.Done} out of {progress.Wanted} tasks{progress.Unit}";
+            var line = $"overall progress: {progress.Done} out of {progress.Wanted} tasks{(service.JobStatus is null ? "" : " complete")}";
             await PrintAsync(waited, tasks, hasSeveral ? $"{waited.Name}: {line}" : line, progress.IsComplete, cancellation);
         }
 
-        if (!waited.HasHint && MayAwaitOthers(service, progress, awaited) && tasks.Any(TaskObstacles.IsUnhealthy))
+        if (!waited.HasHint && MayAwaitPeers(service, progress) && tasks.Any(TaskObstacles.IsUnhealthy))
         {
             waited.HasHint = true;
             session.Warn($"service {waited.Name} does not become healthy: {Model.DiscoveryLabel.Hint}");
         }
 
-        // Both times are the leader's, so the client's clock does not matter.
-        var quietBefore = tasks.Select(task => service.UpdatedAt - task.UpdatedAt).DefaultIfEmpty().Min();
-        var verdict = waited.Watch.Judge(service, progress, session.Time.GetElapsedTime(_start), quietBefore);
         if (verdict is { Failure: null } && progress.Wanted == 0 && service.Spec?.Mode is { Global: not null } or { GlobalJob: not null })
         {
             var needs = (service.Spec.TaskTemplate?.Placement?.Constraints ?? []).DefaultIfEmpty("its needs");
@@ -179,9 +179,9 @@ internal sealed class Convergence(Session session)
             : verdict;
     }
 
-    private static bool MayAwaitOthers(Service service, ServiceProgress progress, List<string> awaited) =>
-        progress.Done == 0
-        && (progress.Wanted > 1 || awaited.Count > 1)
+    /// <summary>The replicas of a clustered program may each wait for the others before they become healthy.</summary>
+    private static bool MayAwaitPeers(Service service, Progress progress) =>
+        progress is { Done: 0, Wanted: > 1 }
         && service.Spec is { TaskTemplate.Networks.Count: > 0 } spec
         && spec.Labels?.ContainsKey(Model.DiscoveryLabel.Name) != true;
 

@@ -1,0 +1,36 @@
+using Swarm.Manager.Control;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Deployments.Records;
+using Swarm.Model;
+
+namespace Swarm.Manager.Deployments.Steps;
+
+/// <summary>What follows a failed deployment whose user has asked for its rollback: that rollback, or the reason against it.</summary>
+internal sealed record FailureRollback(Deployment? Rollback, string Obstacle)
+{
+    internal static FailureRollback Of(Draft draft)
+    {
+        var failed = draft.Deployment;
+        var culprits = failed.Steps.Where(step => step is { State: StepState.Failed or StepState.RolledBack, HasFollowed: false });
+        if (culprits.All(step => step.IsExcused))
+        {
+            return new(null, "the failure is due to a service that was already down");
+        }
+
+        try
+        {
+            var undo = DeploymentUndo.Of(draft.View, failed.Stack, new(failed.Number));
+            var begun = new Deployment
+            {
+                Stack = failed.Stack,
+                Key = draft.Ids.NextId(),
+                Author = failed.Author,
+            };
+            return new(Succession.Fitted(draft.View, undo.ToDeployment(begun)), "");
+        }
+        catch (ControlException refusal)
+        {
+            return new(null, refusal.Reason);
+        }
+    }
+}
