@@ -139,6 +139,11 @@ public sealed partial class ImageBuilder
             await emit(new BuildLine($"Successfully tagged {tag.Familiar}\n"));
         }
 
+        if (tags.Count > 0 && await Local.Images.RecordTagsAsync(cancellation) is { } warning)
+        {
+            await emit(new BuildLine($"WARNING: {warning}\n"));
+        }
+
         return id;
     }
 

@@ -37,6 +37,21 @@ public sealed partial class EngineClient
             return false;
         }
     }
+
+    /// <summary>Lets the managers keep a build until a deployment names it. Returns <c>null</c> if the engine lacks the route.</summary>
+    /// <param name="id">What the build has reported.</param>
+    public async Task<HeldImage?> TryHoldImageAsync(string tag, string id, CancellationToken cancellation)
+    {
+        try
+        {
+            var path = "/swarm/image/hold" + new QueryString().Add("name", tag).Add("id", id);
+            return await CallAsync(HttpMethod.Post, path, null, HeldImageJson.Default.HeldImage, cancellation);
+        }
+        catch (EngineClientException e) when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.Forbidden)
+        {
+            return null;
+        }
+    }
 }
 
 /// <param name="Digest">Digest of the manifest, or of the manifest list.</param>

@@ -6,5 +6,9 @@ public static class OwnRepositories
     public const string Files = "(stacks)",
         Images = "(images)";
 
+    /// <summary>These have only tags: those that managers have set, and the digests of builds that await their deployments.</summary>
+    public const string Tags = "(tags)",
+        Holds = "(holds)";
+
     public static bool Contains(string repository) => repository is Files or Images;
 }

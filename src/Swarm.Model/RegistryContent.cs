@@ -142,9 +142,21 @@ public sealed record RegistryTag : VersionedRecord, IStoreObject
     [Key(3)]
     public string Name { get; init; } = "";
 
-    /// <summary>Digest of the manifest.</summary>
+    /// <summary>Digest of the manifest. In <see cref="OwnRepositories.Tags"/>, it is empty if the tag has gone.</summary>
     [Key(4)]
     public string Digest { get; init; } = "";
+
+    /// <summary>The manager that has set a tag of <see cref="OwnRepositories.Tags"/>.</summary>
+    [Key(5)]
+    public string NodeId { get; init; } = "";
+
+    /// <summary>Another manager that has set this tag too, at a time that is neither known to be earlier nor later.</summary>
+    [Key(6)]
+    public string RivalId { get; init; } = "";
+
+    /// <summary>The platform of an image that a manager has tagged or holds.</summary>
+    [Key(7)]
+    public Platform? Platform { get; init; }
 
     [IgnoreMember]
     public string? UniqueName => null;

@@ -76,7 +76,18 @@ public sealed class BuildFlagsTests : IDisposable
         var pipe = Path.Combine(_folder, "pipe");
         Tar.Run("mkfifo", pipe);
         var writing = Task.Run(() => Tar.Run("sh", "-c", $"head -c 1M /dev/zero >{pipe} || true"));
-        Assert.Equal((500 << 10) + 1, BuildSecrets.Parse([$"id=a,src={pipe}"])["a"]().Length);
+        Assert.Equal((500 << 10) + 1, new BuildSecrets().Parse([$"id=a,src={pipe}"])["a"]().Length);
         await writing;
+    }
+
+    [Fact]
+    public void File_of_a_secret_is_read_once_for_all_steps_and_ids()
+    {
+        var file = Path.Combine(_folder, "token");
+        File.WriteAllText(file, "first");
+        var secrets = new BuildSecrets().Parse([$"id=a,src={file}", $"id=b,src={file}"]);
+        Assert.Equal("first"u8.ToArray(), secrets["a"]());
+        File.WriteAllText(file, "");
+        Assert.All(secrets.Values, read => Assert.Equal("first"u8.ToArray(), read()));
     }
 }

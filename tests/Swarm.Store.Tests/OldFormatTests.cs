@@ -138,6 +138,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("releases.snapshot"))), GoldenReleases.All);
 
     [Fact]
+    public void Record_of_the_first_tag_of_a_manager_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("tags.snapshot"))), GoldenTags.All);
+
+    [Fact]
     public void Records_of_the_first_late_crashes_and_former_sites_can_be_loaded() =>
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("crashes.snapshot"))), GoldenCrashes.All);
 

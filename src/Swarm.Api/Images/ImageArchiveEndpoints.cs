@@ -36,6 +36,7 @@ internal static class ImageArchiveEndpoints
         try
         {
             var loaded = await images.LoadAsync(context.Request.Body, context.RequestAborted, platform);
+            await images.RecordTagsAsync(context.RequestAborted);
             progress = loaded.Select(image => new ProgressLine { Stream = Describe(image) });
         }
         catch (EngineException e)

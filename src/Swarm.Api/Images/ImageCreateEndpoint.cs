@@ -19,11 +19,15 @@ internal static class ImageCreateEndpoint
         var platform = context.QueryString("platform") is { Length: > 0 } text ? ImagePlatform.Parse(text) : null;
         var (reference, all) = Reference(context);
         var auth = context.Request.Headers["X-Registry-Auth"].ToString() is { Length: > 0 } header ? header : null;
-        return ProgressStream.RunAsync(context, (report, cancellation) =>
-            all
-                ? images.PullAllAsync(reference, platform, auth, step => report(ImageMapping.ToWire(step)), cancellation)
-                : images.PullAsync(reference, platform, auth, step => report(ImageMapping.ToWire(step)), cancellation)
-        );
+        return ProgressStream.RunAsync(context, async (report, cancellation) =>
+        {
+            await (
+                all
+                    ? images.PullAllAsync(reference, platform, auth, step => report(ImageMapping.ToWire(step)), cancellation)
+                    : images.PullAsync(reference, platform, auth, step => report(ImageMapping.ToWire(step)), cancellation)
+            );
+            await images.RecordTagsAsync(cancellation);
+        });
     }
 
     private static async Task ImportAsync(HttpContext context, ImageStore images, HttpClient http)

@@ -45,7 +45,7 @@ public static class ImageEndpoints
         );
     }
 
-    private static Task TagAsync(HttpContext context, ImageStore images, string name)
+    private static async Task TagAsync(HttpContext context, ImageStore images, string name)
     {
         var target = ImageReference.Parse(context.QueryString("repo"));
         if (target.HasDigest)
@@ -60,10 +60,11 @@ public static class ImageEndpoints
 
         var tag = context.QueryString("tag");
         images.Tag(name, tag.Length > 0 ? target.WithTag(tag) : target);
-        return context.SendEmptyAsync(StatusCodes.Status201Created);
+        await images.RecordTagsAsync(context.RequestAborted);
+        await context.SendEmptyAsync(StatusCodes.Status201Created);
     }
 
-    private static Task RemoveAsync(HttpContext context, ImageStore images, IImageUse use)
+    private static async Task RemoveAsync(HttpContext context, ImageStore images, IImageUse use)
     {
         var name = Path(context).Trim();
         if (name.Length == 0)
@@ -77,7 +78,8 @@ public static class ImageEndpoints
         }
 
         var deleted = images.Remove(name, context.QueryBool("force"), !context.QueryBool("noprune"), use);
-        return context.WriteJsonAsync(ImageMapping.ToWire(deleted), ImageWireJson.Default.ListImageDeleteItem);
+        await images.RecordTagsAsync(context.RequestAborted);
+        await context.WriteJsonAsync(ImageMapping.ToWire(deleted), ImageWireJson.Default.ListImageDeleteItem);
     }
 
     private static (string Name, string Verb) Split(HttpContext context)

@@ -62,7 +62,7 @@ internal static class ImageListEndpoint
         return context.WriteJsonAsync(summaries, ImageWireJson.Default.ListImageSummary);
     }
 
-    public static Task PruneAsync(HttpContext context, ImageStore images, IImageUse use, TimeProvider time)
+    public static async Task PruneAsync(HttpContext context, ImageStore images, IImageUse use, TimeProvider time)
     {
         var filters = Filters.Read(context, "dangling", "label", "label!", "until");
         var until = Until(filters, time);
@@ -73,7 +73,8 @@ internal static class ImageListEndpoint
             bytes += images.PruneLeftovers(until ?? DateTimeOffset.MaxValue);
         }
 
-        return context.WriteJsonAsync(
+        await images.RecordTagsAsync(context.RequestAborted);
+        await context.WriteJsonAsync(
             new ImagePruneResponse(deleted.Count == 0 ? null : ImageMapping.ToWire(deleted), bytes),
             ImageWireJson.Default.ImagePruneResponse
         );

@@ -6,6 +6,7 @@ using Swarm.Manager.Features.Updates;
 using Swarm.Manager.Membership.Certificates;
 using Swarm.Manager.Operations.Backup;
 using Swarm.Manager.Operations.Checkups;
+using Swarm.Manager.Operations.Images;
 using Swarm.Manager.Operations.Logs;
 using Swarm.Manager.Registry;
 using Swarm.Model;
@@ -80,11 +81,25 @@ public sealed class ManagerAccess(
 
     internal TimeProvider Time => time;
 
+    /// <summary>Is <c>null</c> on a node that is not a manager.</summary>
+    internal ClusterImages? Images
+    {
+        get => field ?? node.Tasks?.Images;
+        private init;
+    }
+
     private MemoryStore? Copy { get; init; }
+
+    /// <inheritdoc cref="ClusterImages.ForDeployment"/>
+    internal ManagerAccess ForDeployment() => new(node, ids, time, newToken, roots) { Images = Images?.ForDeployment() };
 
     /// <summary>Returns an access whose changes go to a copy of the cluster's state, which is then discarded.</summary>
     internal async Task<ManagerAccess> RehearseAsync(CancellationToken cancellation) =>
-        new(node, ids, time, newToken, roots) { Copy = new MemoryStore(time, await ReadAsync(cancellation)) };
+        new(node, ids, time, newToken, roots)
+        {
+            Copy = new MemoryStore(time, await ReadAsync(cancellation)),
+            Images = Images?.ForDeployment(isRehearsal: true),
+        };
 
     /// <inheritdoc cref="ServedPort.WaitAsync(string, int, TimeProvider, CancellationToken)"/>
     internal Task WaitForRegistryAsync(int port, CancellationToken cancellation) =>
@@ -108,13 +123,16 @@ public sealed class ManagerAccess(
 
     internal string? TroubleOf(StoreView view, Service service) => ServiceTrouble.TextOf(view, service, view.Now);
 
-    /// <inheritdoc cref="Manager.Operations.Images.ClusterImages.PinAsync"/>
-    internal Task<ServiceSpec> PinImageAsync(ServiceSpec spec, ServiceSpec? before, CancellationToken cancellation) =>
-        node.Tasks?.Images.PinAsync(spec, NodeId, before, cancellation) ?? Task.FromResult(spec);
+    /// <inheritdoc cref="ClusterImages.PinAsync"/>
+    internal async Task<ServiceSpec> PinImageAsync(ServiceSpec spec, ServiceSpec? before, CancellationToken cancellation) =>
+        (await PinAndWarnAsync(spec, before, cancellation)).Spec;
 
-    /// <inheritdoc cref="Manager.Operations.Images.ClusterImages.PinsAsync"/>
-    internal Task<bool> PinsImageAsync(string tag, CancellationToken cancellation) =>
-        node.Tasks?.Images.PinsAsync(tag, NodeId, cancellation) ?? Task.FromResult(false);
+    /// <inheritdoc cref="ClusterImages.PinAsync"/>
+    internal Task<(ServiceSpec Spec, string? Warning)> PinAndWarnAsync(
+        ServiceSpec spec,
+        ServiceSpec? before,
+        CancellationToken cancellation
+    ) => Images?.PinAsync(spec, before, cancellation) ?? Task.FromResult<(ServiceSpec, string?)>((spec, null));
 
     /// <inheritdoc cref="NodeTaskAccess.KeepImage"/>
     internal Task<string?> KeepImageAsync(string image, CancellationToken cancellation) =>

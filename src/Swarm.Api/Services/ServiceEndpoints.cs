@@ -30,7 +30,7 @@ internal static class ServiceEndpoints
         routes.MapGet("/services/{id}", context => InspectAsync(context, access));
         routes.MapDelete("/services/{id}", context => RemoveAsync(context, access));
         routes.MapPost("/services/{id}/update", context => UpdateAsync(context, access, networks));
-        routes.MapGet("/swarm/image", context => FindImageAsync(context, access));
+        ClusterImageEndpoints.Map(routes, access);
         RebalanceEndpoint.Map(routes, access);
         RevisionEndpoints.Map(routes, access);
         Volumes.ClusterVolumeEndpoints.Map(routes, access);
@@ -123,8 +123,11 @@ internal static class ServiceEndpoints
         CancellationToken cancellation
     )
     {
-        var pinned = await access.PinImageAsync(asked, before, cancellation);
-        var notKept = await KeepAsync(asked.Task.Container.Image, pinned.Task.Container.Image, before, access, cancellation);
+        var (pinned, ofTag) = await access.PinAndWarnAsync(asked, before, cancellation);
+
+        // The managers store an image whose digest they have added.
+        var image = pinned.Task.Container.Image;
+        var notKept = image == asked.Task.Container.Image ? null : await access.KeepImageAsync(image, cancellation);
         var (spec, warning) = await access.PrepareAsync(
             string.IsNullOrEmpty(auth) ? pinned : UpdateRules.WithCredentials(pinned, auth),
             before,
@@ -133,31 +136,9 @@ internal static class ServiceEndpoints
         var moved = await MovedTagAsync(spec, before, access, cancellation);
         string[] warnings =
         [
-            .. WarningsOf(access.Store.View, spec, before).Prepend(warning).Append(moved).Append(notKept).OfType<string>(),
+            .. WarningsOf(access.Store.View, spec, before).Prepend(warning).Append(moved).Append(ofTag).Append(notKept).OfType<string>(),
         ];
         return (spec, warnings.Length > 0 ? warnings : null);
-    }
-
-    /// <summary>Lets the managers store an image whose digest they have added. Returns a warning, or <c>null</c>.</summary>
-    private static async Task<string?> KeepAsync(
-        string tag,
-        string image,
-        Model.ServiceSpec? before,
-        ManagerAccess access,
-        CancellationToken cancellation
-    )
-    {
-        if (image == tag)
-        {
-            return null;
-        }
-
-        if (image == before?.Task.Container.Image && !await access.PinsImageAsync(tag, cancellation))
-        {
-            return $"no manager has the tag {tag}, so the service keeps its image. To change it, build it again or name a digest";
-        }
-
-        return await access.KeepImageAsync(image, cancellation);
     }
 
     /// <summary>On Docker, a forced update runs an image that was built again. Here it keeps the digest, and says so.</summary>
@@ -178,15 +159,8 @@ internal static class ServiceEndpoints
             return null;
         }
 
-        var latest = await access.PinImageAsync(
-            spec with
-            {
-                Task = spec.Task with { Container = container with { Image = tag } },
-            },
-            null,
-            cancellation
-        );
-        return latest.Task.Container.Image.Split('@') is [_, var other] && other != digest
+        var latest = await (access.Images?.ImageOfAsync(tag, cancellation) ?? Task.FromResult(""));
+        return latest.Split('@') is [_, var other] && other != digest
             ? $"the service keeps its image, although {tag} now names another: --image {tag} takes that"
             : null;
     }
@@ -198,18 +172,6 @@ internal static class ServiceEndpoints
             .Concat(before is null ? Inheritance.Notices(view, spec) : [])
             .Concat(GuardedPorts.Notices(view.Nodes, spec, before))
             .Concat(DataRisks.Of(view, spec).Select(risk => risk.Printable()).Select(risk => $"{risk.Message}: {risk.Remedy}"));
-
-    /// <summary>Tells clients that the managers add the digest to a tag, so that they need not ask its registry.</summary>
-    private static async Task FindImageAsync(HttpContext context, ManagerAccess access)
-    {
-        var name = context.QueryString("name");
-        if (!await access.PinsImageAsync(name, context.RequestAborted))
-        {
-            throw EngineException.NotFound($"no manager has the image {name}");
-        }
-
-        await context.SendEmptyAsync(StatusCodes.Status204NoContent);
-    }
 
     /// <summary>Returns the registry credentials, which are passed to the nodes that pull the image.</summary>
     private static string AuthOf(HttpContext context) => context.Request.Headers["X-Registry-Auth"].ToString();

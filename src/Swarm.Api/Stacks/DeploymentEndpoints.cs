@@ -34,7 +34,7 @@ internal static class DeploymentEndpoints
             await context.WriteJsonAsync(DeploymentWriter.Write(view, Find(view, context)), DeploymentJson.Default.DeploymentInfo);
         });
         routes.MapGet("/swarm/stacks/{name}/deployments/{number}/output", context => OutputAsync(context, access));
-        routes.MapPost("/swarm/stacks/{name}/deployments", context => DeployAsync(context, access, networks));
+        routes.MapPost("/swarm/stacks/{name}/deployments", context => DeployAsync(context, access.ForDeployment(), networks));
         routes.MapPost("/swarm/stacks/{name}/rollback", context => RollBackAsync(context, access));
     }
 

@@ -40,6 +40,11 @@ public sealed class ImageOutputs(ImageStore images, ExportContext context)
             Describe(await context.Progress.ShowAsync($"pushing {name.Canonical}", report => PushAsync(root!, name, report, cancellation)));
         }
 
+        if (tags.Count > 0 && await images.RecordTagsAsync(cancellation) is { } warning)
+        {
+            await context.Progress.ShowAsync($"WARNING: {warning}", _ => Task.FromResult(true));
+        }
+
         // The digest of a push or of an archive takes precedence over the local one.
         var isDescribed = context.Response.ContainsKey(DigestKey);
         if (!isDescribed && isIndex)

@@ -8,7 +8,10 @@ internal static class BuildCommand
     /// <summary>`docker buildx build`, for scripts that expect the plugin.</summary>
     public static Command CreateForBuildx() => Create(isClassic: false);
 
-    private static Command Create(bool isClassic)
+    /// <param name="built">Receives the id of the result.</param>
+    public static Command CreateForStack(BuildSecrets secrets, Action<string> built) => Create(isClassic: false, secrets, built);
+
+    private static Command Create(bool isClassic, BuildSecrets? secrets = null, Action<string>? built = null)
     {
         var set = new FlagSet();
         var flags = new BuildFlags(set);
@@ -18,7 +21,7 @@ internal static class BuildCommand
         return new Command("PATH | URL | -", "Build an image from a Dockerfile", set, ArgumentCount.Exactly(1), call =>
         {
             trust.Check();
-            return isClassic ? ClassicBuild.RunAsync(call, flags) : BuildKitBuild.RunAsync(call, flags);
+            return isClassic ? ClassicBuild.RunAsync(call, flags) : BuildKitBuild.RunAsync(call, flags, secrets ?? new(), built);
         }) { Plugin = ["buildx", "build"] };
     }
 }

@@ -19,12 +19,13 @@ internal static class BuildKitBuild
     /// <summary>Exit status after Ctrl-C.</summary>
     private const int Interrupted = 130;
 
-    public static async Task<int> RunAsync(Invocation call, BuildFlags flags)
+    /// <param name="built">Receives the id of the result.</param>
+    public static async Task<int> RunAsync(Invocation call, BuildFlags flags, BuildSecrets sources, Action<string>? built)
     {
         var session = call.Session;
         var dockerfileCall = DockerfileCall.Of(flags);
         var outputs = BuildOutput.Parse(flags, session.Streams);
-        var secrets = BuildSecrets.Parse(flags.Secrets.Value);
+        var secrets = sources.Parse(flags.Secrets.Value);
         var options = FrontendFlags.Read(flags, session);
         var caches = BuildCaches.Parse(flags, flags.Quiet.Value ? TextWriter.Null : session.Error);
         using var agents = BuildAgents.Open(
@@ -91,6 +92,7 @@ internal static class BuildKitBuild
             );
             caches.Finish(result);
             await BuildResult.FinishAsync(session, flags, outputs, result, cancellation);
+            built?.Invoke(BuildResult.IdOf(result));
             return 0;
         }
         catch (BuildException e)

@@ -9,6 +9,10 @@ namespace Swarm.Cli.Builds;
 /// <summary>Completes a build on the client: saves images, and reports the result.</summary>
 internal static class BuildResult
 {
+    /// <summary>Returns the id of the image or the digest of the index, or empty if the build has made neither.</summary>
+    public static string IdOf(IReadOnlyDictionary<string, string> result) =>
+        result.GetValueOrDefault(ImageOutputs.IdKey) ?? result.GetValueOrDefault(ImageOutputs.DigestKey, "");
+
     /// <param name="result">The exporter's response.</param>
     public static async Task FinishAsync(
         Session session,
@@ -18,7 +22,7 @@ internal static class BuildResult
         CancellationToken cancellation
     )
     {
-        var id = result.GetValueOrDefault(ImageOutputs.IdKey) ?? result.GetValueOrDefault(ImageOutputs.DigestKey, "");
+        var id = IdOf(result);
 
         // Earlier engines ignore the request to push, and describe no result.
         var isPushed = result.ContainsKey(ImageOutputs.DescriptorKey);

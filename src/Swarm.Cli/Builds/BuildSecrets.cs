@@ -2,15 +2,18 @@ using System.Text;
 
 namespace Swarm.Cli.Builds;
 
-/// <summary>Reads --secret.</summary>
-internal static class BuildSecrets
+/// <summary>Reads --secret. Each file is read once, when a step first needs it, because a pipe has its content only once.</summary>
+/// <param name="known">The files that have been read already, by their full paths.</param>
+internal sealed class BuildSecrets(IReadOnlyDictionary<string, byte[]>? known = null)
 {
     /// <summary>Maximum size of a secret in bytes, the same as in buildx.</summary>
     private const int MaxSize = 500 * 1024;
 
+    private readonly Dictionary<string, Lazy<byte[]>> _files = [];
+
     /// <summary>Returns functions that read the secrets, by id.</summary>
     /// <exception cref="CommandException">A secret has no id, or its file does not exist or is too large.</exception>
-    public static Dictionary<string, Func<byte[]>> Parse(IEnumerable<string> secrets)
+    public Dictionary<string, Func<byte[]>> Parse(IEnumerable<string> secrets)
     {
         var found = new Dictionary<string, Func<byte[]>>();
         foreach (var text in secrets)
@@ -41,8 +44,13 @@ internal static class BuildSecrets
         return found;
     }
 
-    private static Func<byte[]> Of(string id, string file)
+    private Func<byte[]> Of(string id, string file)
     {
+        if (known?.GetValueOrDefault(file) is { } read)
+        {
+            return () => read;
+        }
+
         var info = new FileInfo(file);
         if (!info.Exists)
         {
@@ -54,12 +62,16 @@ internal static class BuildSecrets
             throw new CommandException($"secret {id} too big: the maximum is 500KB");
         }
 
-        return () =>
-        {
-            // A pipe has no length and may have no end. One byte too many makes the daemon refuse the secret.
-            using var input = File.OpenRead(info.FullName);
-            var content = new byte[MaxSize + 1];
-            return content[..input.ReadAtLeast(content, content.Length, throwOnEndOfStream: false)];
-        };
+        _files.TryAdd(info.FullName, new(() => Read(info.FullName)));
+        var content = _files[info.FullName];
+        return () => content.Value;
+    }
+
+    private static byte[] Read(string path)
+    {
+        // A pipe has no length and may have no end. One byte too many makes the daemon refuse the secret.
+        using var input = File.OpenRead(path);
+        var content = new byte[MaxSize + 1];
+        return content[..input.ReadAtLeast(content, content.Length, throwOnEndOfStream: false)];
     }
 }

@@ -77,7 +77,7 @@ internal static class DeployCommand
                 await session.Error.WriteLineAsync(remark);
             }
 
-            var built = await StackBuilds.CurrentAsync(call, selected.Builds);
+            var built = selected.Builds.Select(one => one.Image).Distinct().ToDictionary(tag => tag);
             var options = new DeployOptions(prune.Value, when, session.Configuration.Credentials.For, withAuth.Value)
             {
                 Forces = force.Value,

@@ -41,39 +41,64 @@ internal static class StackBuilds
         return missing;
     }
 
-    /// <summary>Returns the ids of the images by their tags. That of an image which was never built is empty.</summary>
-    public static async Task<Dictionary<string, string>> CurrentAsync(Invocation call, IReadOnlyList<StackBuild> builds)
+    /// <param name="built">Receives the tags with the digests of the builds.</param>
+    public static async Task RunAsync(Invocation call, IReadOnlyList<StackBuild> builds, Dictionary<string, string> built, bool isQuiet)
     {
-        Dictionary<string, string> ids = [];
-        foreach (var build in builds)
-        {
-            ids[build.Image] = await IdOfAsync(call, build.Image);
-        }
-
-        return ids;
-    }
-
-    /// <param name="ids">Receives the ids of the images.</param>
-    public static async Task RunAsync(Invocation call, IReadOnlyList<StackBuild> builds, Dictionary<string, string> ids, bool isQuiet)
-    {
-        var engine = call.Session.Engine;
+        List<(string Tag, string Id)> unheld = [];
         foreach (var build in builds.DistinctBy(build => build.Image))
         {
-            if (await BuildAsync(call, build, isQuiet) != 0)
+            var id = await BuildAsync(call, build, isQuiet);
+            if (await HoldAsync(call, build.Image, id) is { } image)
             {
-                throw new CommandException($"the build of {build.Image} has failed, and nothing was deployed");
+                built[build.Image] = image;
             }
-
-            // Otherwise nodes would ask a registry for this name, and might get another image.
-            if (!await engine.IsClusterImageAsync(build.Image, call.Cancellation))
+            else
             {
-                throw new CommandException(
-                    $"this cluster does not pass {build.Image} on to its nodes: push it to a registry, and name it as the service's image"
-                );
+                unheld.Add((build.Image, id));
             }
-
-            ids[build.Image] = await IdOfAsync(call, build.Image);
         }
+
+        foreach (var (tag, id) in unheld)
+        {
+            await CheckUnheldAsync(call, tag, id);
+        }
+    }
+
+    private static async Task<string?> HoldAsync(Invocation call, string tag, string id)
+    {
+        try
+        {
+            var held = await call.Session.Engine.TryHoldImageAsync(tag, id, call.Cancellation);
+            if (held?.Warning is { } warning)
+            {
+                await call.Session.Error.WriteLineAsync(warning);
+            }
+
+            return held?.Image;
+        }
+        catch (EngineClientException e)
+        {
+            throw new CommandException($"nothing was deployed, because the build of {tag} cannot be held: {e.Message}");
+        }
+    }
+
+    /// <summary>A manager of 1.4 holds nothing, and takes the image by its tag. 1.6 refuses every build that is not held.</summary>
+    private static async Task CheckUnheldAsync(Invocation call, string tag, string id)
+    {
+        // Otherwise nodes would ask a registry for this name, and might get another image.
+        if (!await call.Session.Engine.IsClusterImageAsync(tag, call.Cancellation))
+        {
+            throw new CommandException(
+                $"this cluster does not pass {tag} on to its nodes: push it to a registry, and name it as the service's image"
+            );
+        }
+
+        if (await IdOfAsync(call, tag) != await IdOfAsync(call, id))
+        {
+            throw new CommandException($"nothing was deployed, because {tag} has changed since its build: try again");
+        }
+
+        await call.Session.Error.WriteLineAsync($"this manager cannot hold the build of {tag}, so nobody else may build that tag now");
     }
 
     /// <summary>A restored service may name an image that was lost. Only a container shows that a node has had it.</summary>
@@ -104,7 +129,8 @@ internal static class StackBuilds
         }
     }
 
-    private static async Task<int> BuildAsync(Invocation call, StackBuild build, bool isQuiet)
+    /// <summary>Returns the id that the build itself reports. Its tag may name another image at once.</summary>
+    private static async Task<string> BuildAsync(Invocation call, StackBuild build, bool isQuiet)
     {
         var outer = call.Session;
         using var input = new MemoryStream(Encoding.UTF8.GetBytes(build.Input));
@@ -123,9 +149,15 @@ internal static class StackBuilds
                 Environment.SetEnvironmentVariable(name, value);
             }
 
-            var command = BuildCommand.CreateForBuildx();
+            var id = "";
+            var command = BuildCommand.CreateForStack(new(build.SecretFiles), result => id = result);
             var arguments = command.Flags.Parse([$"--tag={build.Image}", isQuiet ? "--quiet" : "--quiet=false", .. build.Arguments]);
-            return await command.Run(call with { Session = session, Arguments = arguments });
+            if (await command.Run(call with { Session = session, Arguments = arguments }) != 0 || id.Length == 0)
+            {
+                throw new CommandException($"the build of {build.Image} has failed, and nothing was deployed");
+            }
+
+            return id;
         }
         finally
         {

@@ -61,7 +61,7 @@ internal static class BuildConversion
         }
 
         build.End();
-        return new StackBuild(image, [.. arguments, "--", folder], variables, inline ?? "");
+        return new StackBuild(image, [.. arguments, "--", folder], variables, inline ?? "") { SecretFiles = context.SecretFiles };
 
         void Add(string option, string? value)
         {

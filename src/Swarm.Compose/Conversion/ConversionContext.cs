@@ -37,6 +37,8 @@ internal sealed class ConversionContext(ComposeProject project)
 
     internal string Folder => project.Folder;
 
+    internal Dictionary<string, byte[]> SecretFiles => project.SecretFiles;
+
     /// <summary>Keys of the networks that services are attached to.</summary>
     internal IReadOnlySet<string> UsedNetworks => _networks;
 

@@ -85,13 +85,24 @@ internal static class FileConversion
         var limit = kind == "secrets" ? Model.Secret.SizeLimit : Model.Config.SizeLimit;
         var data = path is null
             ? Encoding.UTF8.GetBytes(content ?? Variable(variable!, section, context))
-            : Load(path, limit, section, context);
+            : LoadOnce(path, limit, section, context, kind == "secrets" ? context.SecretFiles : []);
         if (data.Length >= limit)
         {
             throw section.Error($"{path ?? variable ?? "content"} is larger than {limit - 1} bytes");
         }
 
         return new StackFile(key, name, data, labels, templating);
+    }
+
+    private static byte[] LoadOnce(string path, int limit, Section section, ConversionContext context, Dictionary<string, byte[]> read)
+    {
+        var full = ComposePaths.Absolute(context.Folder, path);
+        if (!read.TryGetValue(full, out var content))
+        {
+            content = read[full] = Load(full, limit, section, context);
+        }
+
+        return content;
     }
 
     /// <summary>Does not read a file to its end once it has reached the limit.</summary>
@@ -101,7 +112,7 @@ internal static class FileConversion
         var buffer = ArrayPool<byte>.Shared.Rent(limit);
         try
         {
-            using var file = File.OpenRead(ComposePaths.Absolute(context.Folder, path));
+            using var file = File.OpenRead(path);
             var length = file.ReadAtLeast(buffer, limit, throwOnEndOfStream: false);
 
             // A character takes two bytes.

@@ -28,7 +28,11 @@ public sealed record Stack(
 /// <param name="Arguments">The options except the tag, and the context.</param>
 /// <param name="Variables">Environment variables with the values of arguments and secrets.</param>
 /// <param name="Input">The standard input: a Dockerfile, or nothing.</param>
-public sealed record StackBuild(string Image, IReadOnlyList<string> Arguments, IReadOnlyDictionary<string, string> Variables, string Input);
+public sealed record StackBuild(string Image, IReadOnlyList<string> Arguments, IReadOnlyDictionary<string, string> Variables, string Input)
+{
+    /// <inheritdoc cref="ComposeProject.SecretFiles"/>
+    public IReadOnlyDictionary<string, byte[]> SecretFiles { get; init; } = new Dictionary<string, byte[]>();
+}
 
 /// <param name="Spec">References to secrets and configs contain the keys of <see cref="StackFile"/> as names, and no ids yet.</param>
 public sealed record StackService(string Key, ServiceSpec Spec)

@@ -5,7 +5,7 @@ using Swarm.Compose.Conversion;
 namespace Swarm.Compose.Deployment;
 
 /// <summary>Completes the specs of a stack's services with what only the cluster and the registries know.</summary>
-/// <param name="built">The ids of the images that the stack builds, by their tags. The managers add their digests.</param>
+/// <param name="built">See <see cref="StackDeployment.Built"/>.</param>
 internal sealed class ServiceSpecs(
     EngineClient client,
     DeployOptions options,
@@ -101,9 +101,9 @@ internal sealed class ServiceSpecs(
     {
         var container = spec.TaskTemplate!.ContainerSpec!;
         var image = container.Image!;
-        if (built.ContainsKey(image))
+        if (built.TryGetValue(image, out var result))
         {
-            return spec;
+            return ImageDigests.With(spec, result, platforms: null);
         }
 
         if (Kept.TryGetValue(image, out var own))

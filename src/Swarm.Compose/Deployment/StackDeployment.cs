@@ -14,7 +14,7 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
 {
     private readonly DeployOutput _output = new(say, warn);
 
-    /// <summary>The ids of the images that the stack builds, by their tags: first those of the previous builds, or empty.</summary>
+    /// <summary>The images that the stack builds, by their tags: first the bare tags, and then the tags with the builds' digests.</summary>
     public Dictionary<string, string> Built { get; init; } = [];
 
     /// <summary>Builds these images once the deployment is known to be valid, and updates <see cref="Built"/>.</summary>

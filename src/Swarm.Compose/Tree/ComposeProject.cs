@@ -13,6 +13,9 @@ public sealed record ComposeProject(
     IReadOnlyList<string> Warnings
 )
 {
+    /// <summary>The files of secrets that have been read, by their full paths. A pipe has its content only once.</summary>
+    internal Dictionary<string, byte[]> SecretFiles { get; } = [];
+
     /// <summary>Whether every `env_file` is read as if it had `format: raw`.</summary>
     public bool HasRawEnvironmentFiles { get; init; }
 

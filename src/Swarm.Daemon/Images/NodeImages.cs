@@ -26,7 +26,10 @@ internal sealed class NodeImages : IImageContent
         Registry = registry;
         Queries = images.Registries;
         Peers = peers;
+        Own = new(images);
     }
+
+    internal OwnImages Own { get; }
 
     internal ImagePeers Peers { get; }
 
@@ -42,17 +45,7 @@ internal sealed class NodeImages : IImageContent
     internal void Trust(TrustRoots? roots) => _client.AdditionalRoots = [.. roots?.Roots.Select(root => root.Certificate) ?? []];
 
     /// <summary>Finds an image of this node by name. Returns an empty response if there is none.</summary>
-    internal FindImageResponse Find(string reference) =>
-        _images.Find(reference) is { } image
-            ? new FindImageResponse
-            {
-                Reference = image.Reference,
-                IsFromRegistry = image.IsFromRegistry,
-                Created = image.Created,
-                Os = image.Os,
-                Architecture = image.Architecture,
-            }
-            : new FindImageResponse();
+    internal FindImageResponse Find(string reference) => Own.Find(reference);
 
     /// <inheritdoc cref="ImageSharing.IsOwn"/>
     internal bool IsOwn(string image) => _images.IsOwn(image);

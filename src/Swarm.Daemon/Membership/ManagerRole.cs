@@ -76,6 +76,10 @@ internal sealed class ManagerRole : IAsyncDisposable
 
     private ImageKeeper? Keeper { get; init; }
 
+    private Images.OwnImages? Images { get; init; }
+
+    internal TagRecorder? Tags { get; private init; }
+
     internal required ContentHandover Handover { get; init; }
 
     internal ServedPort? RegistryPort { get; private init; }
@@ -98,7 +102,7 @@ internal sealed class ManagerRole : IAsyncDisposable
     {
         var nodeId = parts.Credentials.Identity.NodeId;
         var (store, consensus) = await OpenStoreAsync(parts, channels, book, address, outdated, bootstrap, cancellation);
-
+        var isNewManager = bootstrap == RaftBootstrap.Found || consensus.LastEntry is (_, 0);
         var conditions = parts.Tasks.Conditions.OpenSection();
         var loops = new BackgroundLoops(conditions, parts.Time, parts.Loggers.CreateLogger<BackgroundLoops>());
         loops.Run("log failure", async token => parts.Fatal(await consensus.Failed.WaitAsync(token)));
@@ -131,7 +135,14 @@ internal sealed class ManagerRole : IAsyncDisposable
         );
         loops.Run("lost managers", lostManagers.RunAsync);
         loops.Run("cluster events", new ClusterEvents(store, parts.Tasks.Events).RunAsync);
-        var images = new ClusterImages(store, nodes, parts.Time);
+        TagRecorder? tags = null;
+        if (parts.Tasks.Images?.Own is { } own)
+        {
+            tags = own.StartRecording(isNewManager, () => new(store, nodes, parts.Time, nodeId, own));
+            loops.Run("image tags", token => tags.RunAsync(conditions, token));
+        }
+
+        var images = new ClusterImages(store, nodes, parts.Time, tags);
         var follower = new ImageFollower(store, images, new OutsideRegistries(parts.Tasks.Images?.Queries), parts.Time);
         var (uiPort, registryPort) = (new ServedPort(), new ServedPort());
         parts.Tasks.Monitoring?.Start(loops, store);
@@ -175,6 +186,8 @@ internal sealed class ManagerRole : IAsyncDisposable
             Authority = authority,
             Follower = follower,
             Keeper = keeper,
+            Tags = tags,
+            Images = parts.Tasks.Images?.Own,
             Handover = new ContentHandover(store, peers, parts.Time),
             RegistryPort = registry is null ? null : registryPort,
             UiPort = uiPort,
@@ -282,6 +295,7 @@ internal sealed class ManagerRole : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        Images?.StopRecording();
         await _loops.DisposeAsync();
         _conditions.Close();
         await Store.DisposeAsync();

@@ -70,7 +70,7 @@ internal sealed partial class SwarmMembership(
 
     public NodeTaskAccess? Tasks =>
         _member is { Manager: { } manager } member
-            ? new NodeTaskAccess(manager.Store, member.Work, time, tasks.Images is { } images ? images.Find : null)
+            ? new NodeTaskAccess(manager.Store, member.Work, time, manager.Tags)
             {
                 VolumeDialer = member.Volumes,
                 Handover = manager.Handover,

@@ -172,6 +172,10 @@ internal sealed record IndexFile
     /// <summary>See <see cref="ImageState.RegistryTags"/>. <c>null</c> from versions that did not record them.</summary>
     public List<string>? RegistryTags { get; set; }
 
+    /// <summary>See <see cref="ImageState.UnrecordedTags"/>. <c>null</c> if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public List<string>? UnrecordedTags { get; set; }
+
     /// <summary>The OCI indexes that this node has completely. <c>null</c> if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public List<IndexEntry>? Indexes { get; set; }

@@ -67,6 +67,7 @@ internal sealed class ImageIndex(string path)
         )
         {
             RegistryTags = [.. file.RegistryTags ?? TagsWithDigest(file.References)],
+            UnrecordedTags = (file.UnrecordedTags ?? []).Intersect(file.References.Keys).ToImmutableDictionary(tag => tag, _ => 0L),
             Indexes = indexes.ToImmutable(),
             IndexNames = indexNames.ToImmutable(),
         };
@@ -88,6 +89,7 @@ internal sealed class ImageIndex(string path)
         var file = new IndexFile
         {
             RegistryTags = [.. state.RegistryTags.Where(state.References.ContainsKey).Order(StringComparer.Ordinal)],
+            UnrecordedTags = state.UnrecordedTags.IsEmpty ? null : [.. state.UnrecordedTags.Keys.Order(StringComparer.Ordinal)],
             Indexes = state.IndexNames.IsEmpty
                 ? null
                 :

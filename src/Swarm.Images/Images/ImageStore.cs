@@ -198,20 +198,17 @@ public sealed partial class ImageStore : IImageStore
     {
         using var content = new ImageExport(this);
         await new ImagePush(this, content, reference, registryAuth, progress).RunAsync(allTags, platform, cancellation);
+        await RecordTagsAsync(cancellation);
     }
 
     /// <summary>Creates an image from a parent image and changes: `docker commit`, and each step of a build.</summary>
     /// <exception cref="EngineException">404: the parent image does not exist. 400: the image passes a limit.</exception>
-    public async Task<Image> CommitAsync(ImageCommit commit, CancellationToken cancellation) =>
-        Created("create", commit, await new ImageCommitter(this, commit, _time).RunAsync(cancellation));
+    public Task<Image> CommitAsync(ImageCommit commit, CancellationToken cancellation) => CreateAsync("create", commit, cancellation);
 
     /// <summary>Creates an image from the archive of a root file system: `docker import`.</summary>
     /// <exception cref="EngineException">400: the archive is invalid or hostile, or a change is not allowed.</exception>
-    public async Task<Image> ImportAsync(Stream archive, ImageImport import, CancellationToken cancellation)
-    {
-        var commit = import.ToCommit(archive, cancellation);
-        return Created("import", commit, await new ImageCommitter(this, commit, _time).RunAsync(cancellation));
-    }
+    public async Task<Image> ImportAsync(Stream archive, ImageImport import, CancellationToken cancellation) =>
+        await CreateAsync("import", import.ToCommit(archive, cancellation), cancellation);
 
     /// <summary>Returns a writer for the layer of a container's changes, for <see cref="ImageCommit.Layer"/>.</summary>
     /// <param name="upper">The upper directory of the container's overlay.</param>
@@ -257,12 +254,14 @@ public sealed partial class ImageStore : IImageStore
             ? EngineException.NotFound($"No such image: {reference.WithDefaultTag().Familiar}")
         : EngineException.BadRequest(refusal);
 
-    private Image Created(string action, ImageCommit commit, Image image)
+    private async Task<Image> CreateAsync(string action, ImageCommit commit, CancellationToken cancellation)
     {
+        var image = await new ImageCommitter(this, commit, _time).RunAsync(cancellation);
         Publish(action, image.Id, image.Id);
         if (commit.Name is { } name)
         {
             Publish("tag", image.Id, name.WithDefaultTag().Familiar);
+            await RecordTagsAsync(cancellation);
         }
 
         return image;
@@ -382,7 +381,8 @@ public sealed partial class ImageStore : IImageStore
 
     private void Commit(ImageState state)
     {
-        var (before, after) = (_state, state.WithoutUnnamedIndexes());
+        var unrecorded = state.UnrecordedTags.RemoveRange(state.UnrecordedTags.Keys.Where(tag => !state.References.ContainsKey(tag)));
+        var (before, after) = (_state, state.WithoutUnnamedIndexes() with { Version = _state.Version + 1, UnrecordedTags = unrecorded });
         _index.Write(after);
         _state = after;
         DeleteIndexes(before, after);

@@ -103,7 +103,14 @@ public sealed partial record ImageState(
     {
         (Images, References, RegistryTags) = (original.Images, original.References, original.RegistryTags);
         (Indexes, IndexNames) = (original.Indexes, original.IndexNames);
+        (Version, UnrecordedTags) = (original.Version, original.UnrecordedTags);
     }
+
+    /// <summary>Counts the changes since the daemon's start.</summary>
+    public long Version { get; init; }
+
+    /// <summary>Tags that were built, loaded or set here and that no cluster has recorded, with the version that set each.</summary>
+    public ImmutableDictionary<string, long> UnrecordedTags { get; init; } = [];
 
     /// <summary>
     /// Tags that were pulled from a registry or pushed to one. The others were built, loaded or tagged on this node. May
@@ -122,10 +129,12 @@ public sealed partial record ImageState(
     public ImageState WithNames(Digest id, IReadOnlyCollection<ImageReference> names)
     {
         var tags = names.Where(name => name.Digest is null).Select(name => name.Canonical);
+        var isFromRegistry = names.Any(name => name.Digest is not null);
         return this with
         {
+            UnrecordedTags = UnrecordedTags.SetItems(isFromRegistry ? [] : tags.Select(tag => KeyValuePair.Create(tag, Version + 1))),
             References = References.SetItems(names.Select(name => KeyValuePair.Create(name.Canonical, id))),
-            RegistryTags = names.Any(name => name.Digest is not null) ? RegistryTags.Union(tags) : RegistryTags.Except(tags),
+            RegistryTags = isFromRegistry ? RegistryTags.Union(tags) : RegistryTags.Except(tags),
             IndexNames = IndexNames.RemoveRange(ReplacedIndexNames(names)),
         };
     }

@@ -35,9 +35,13 @@ public sealed partial class DataInventory
     public static IEnumerable<string> DigestsOf(IEnumerable<RegistryManifest> manifests) =>
         manifests.SelectMany(manifest => manifest.References.Append(manifest.Digest)).Distinct();
 
-    /// <summary>Returns the digests of the manifests that the registry must keep for revisions and tasks.</summary>
+    /// <summary>Returns the digests of the manifests that the registry must keep for revisions, tasks and holds.</summary>
     internal HashSet<string> NeededManifests() =>
-        [.. NeededImages.Select(DigestOf), .. view.Tasks.Select(task => task.Spec.Container.Image).Distinct().Select(DigestOf)];
+        [
+            .. NeededImages.Select(DigestOf),
+            .. view.Tasks.Select(task => task.Spec.Container.Image).Distinct().Select(DigestOf),
+            .. HoldRecords.HeldDigests(view),
+        ];
 
     /// <summary>Returns what revisions need of an image or a secret, given its digest or its id.</summary>
     internal IEnumerable<Need> NeedsOf(string key) =>

@@ -35,7 +35,8 @@ public sealed class RegistryGarbage(IObjectStore store, TimeProvider time)
         var unneeded = UnneededManifests(view, view.RegistryTags, inUse)
             .Where(one => !RegistryMirror.Contains(one.Repository) && now - one.Meta.UpdatedAt > LifetimeIn(one.Repository))
             .Concat(MirrorEviction.Choose(view, inUse, now))
-            .Concat(ExcessTags(view, inUse, now))
+            .Concat<IStoreObject>(ExcessTags(view, inUse, now))
+            .Concat(OutdatedHolds(view))
             .Select<IStoreObject, Action<StoreTransaction>>(one => change => change.Delete(one));
         foreach (var batch in unneeded.Concat(UnusedBlobs(view, now)).Chunk(BatchSize))
         {
@@ -64,7 +65,11 @@ public sealed class RegistryGarbage(IObjectStore store, TimeProvider time)
             return [];
         }
 
-        var own = view.RegistryTags.Where(tag => !RegistryMirror.Contains(tag.Repository)).ToList();
+        var own = view
+            .RegistryTags.Where(tag =>
+                tag.Repository is not (OwnRepositories.Tags or OwnRepositories.Holds) && !RegistryMirror.Contains(tag.Repository)
+            )
+            .ToList();
         var images = own.Where(tag => SubjectOf(tag) is null && !IsBackup(view, tag))
             .ToLookup(tag => tag.Repository, StringComparer.Ordinal);
 
@@ -87,6 +92,10 @@ public sealed class RegistryGarbage(IObjectStore store, TimeProvider time)
 
     private static bool IsBackup(StoreView view, RegistryTag tag) =>
         view.RegistryManifests.Find(RegistryManifest.IdOf(tag.Repository, tag.Digest))?.ArtifactType == RegistryManifest.BackupType;
+
+    /// <summary>A record outlasts its hold, because a deployment that comes late still needs the platform.</summary>
+    private static IEnumerable<RegistryTag> OutdatedHolds(StoreView view) =>
+        HoldRecords.All(view).Where(hold => view.Now - hold.Meta.UpdatedAt > RegistryCatalog.UnusedLifetime);
 
     private static TimeSpan LifetimeIn(string repository) =>
         OwnRepositories.Contains(repository) ? RegistryCatalog.UnusedLifetime : UntaggedLifetime;

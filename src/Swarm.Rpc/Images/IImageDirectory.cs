@@ -11,7 +11,7 @@ public interface IImageDirectory
     /// <summary>Finds other nodes that have an image.</summary>
     Task<FindHoldersResponse> FindHoldersAsync(NodeIdentity caller, FindHoldersRequest request, CancellationToken cancellation);
 
-    /// <summary>Finds the newest image with a tag that was built, loaded or set on another manager than the caller.</summary>
+    /// <summary>Finds the image that was last built, loaded or tagged with a name on a manager.</summary>
     Task<FindImageResponse> FindTagAsync(NodeIdentity caller, FindImageRequest request, CancellationToken cancellation);
 }
 

@@ -21,7 +21,7 @@ public sealed class ImageFollower(IObjectStore store, ClusterImages images, IOut
     /// <summary>Limits the size of a stored error, whose text a registry chooses.</summary>
     private const int MaxProblemLength = 500;
 
-    private readonly TagLookup _lookup = new(store, images, registries, time);
+    private readonly TagLookup _lookup = new(images, registries, time);
 
     /// <summary>Returns what the last check found, judged for the service as it is now.</summary>
     public TagCheck StateOf(Service service)

@@ -1,9 +1,7 @@
 using System.Collections.Immutable;
 using Swarm.Manager.Labels;
 using Swarm.Manager.Operations.Images;
-using Swarm.Manager.Registry;
 using Swarm.Model;
-using Swarm.Store;
 
 namespace Swarm.Manager.Features.Updates;
 
@@ -13,7 +11,7 @@ namespace Swarm.Manager.Features.Updates;
 internal sealed record FoundTag(string Image, ImmutableArray<Platform>? Platforms = null);
 
 /// <summary>Finds the image of a tag: in the cluster's registry, among the managers' own images, or in an outside registry.</summary>
-internal sealed class TagLookup(IObjectStore store, ClusterImages images, IOutsideRegistries registries, TimeProvider time)
+internal sealed class TagLookup(ClusterImages images, IOutsideRegistries registries, TimeProvider time)
 {
     /// <summary>Time for a registry to answer, including its token service and retries.</summary>
     internal static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
@@ -24,19 +22,25 @@ internal sealed class TagLookup(IObjectStore store, ClusterImages images, IOutsi
     {
         var image = service.Spec.Task.Container.Image;
         var tag = UpdateSettings.TagOf(image);
-        if (RegistryNames.Pin(store.View, tag) is { } pinned)
+        var meaning = await images.ResolveAsync(tag, cancellation);
+        if (meaning.Source == TagSource.Registry)
         {
-            return new FoundTag(pinned);
+            return new FoundTag(meaning.Image);
         }
 
         var wasOwn = service.ImageUpdates?.ManagerTag == tag;
-        if (await images.FindOnManagersAsync(tag, cancellation) is { Reference.Length: > 0 } own)
+        if (meaning.Source != TagSource.None)
         {
-            // An older image is a forgotten one, or the manager with the newest does not respond.
-            var found = $"{tag}@{own.Reference.Split('@')[^1]}";
-            if (found == image || own.Created >= await images.CreationOfAsync(image, cancellation))
+            if (await images.ObstacleAsync(meaning, image, cancellation) is { } obstacle)
             {
-                return new FoundTag(found, [new Platform { Os = own.Os, Architecture = own.Architecture }]);
+                throw new TagLookupException(obstacle);
+            }
+
+            // An older image without a record is a forgotten one.
+            var found = $"{tag}@{meaning.Image.Split('@')[^1]}";
+            if (found == image || !await images.IsOlderAsync(meaning, image, cancellation))
+            {
+                return new FoundTag(found, [meaning.Platform!]);
             }
 
             if (wasOwn)

@@ -1,3 +1,6 @@
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Inventory;
+using Swarm.Manager.Membership;
 using Swarm.Manager.Operations.Exec;
 using Swarm.Manager.Registry;
 using Swarm.Model;
@@ -8,115 +11,189 @@ using Swarm.Store;
 
 namespace Swarm.Manager.Operations.Images;
 
-/// <summary>Finds images on the nodes of the cluster.</summary>
-/// <param name="ownImage">Finds an image on this node, given its name.</param>
-public sealed class ClusterImages(
-    IObjectStore store,
-    INodeWorkClient client,
-    TimeProvider time,
-    Func<string, FindImageResponse>? ownImage = null
-) : IImageDirectory
+/// <summary>Finds images on the nodes of the cluster, and adds digests to the tags of services.</summary>
+/// <param name="recorder">Records the tags of this manager's own images.</param>
+public sealed class ClusterImages(IObjectStore store, INodeWorkClient client, TimeProvider time, TagRecorder? recorder = null)
+    : IImageDirectory
 {
-    /// <summary>Time for the nodes to respond. Those that do not are skipped.</summary>
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+    private readonly ImageSearch _search = recorder?.Search ?? new(store, client, time, nodeId: "", own: null);
+
+    /// <summary>What the tags mean for one deployment, or <c>null</c> outside of one.</summary>
+    private Dictionary<string, TagMeaning>? Resolved { get; init; }
+
+    private bool IsRehearsal { get; init; }
+
+    /// <summary>Returns an instance for one request, which resolves each tag once and refuses a build that is gone.</summary>
+    /// <param name="isRehearsal">Whether nothing is changed, and the stack's builds may be yet to come.</param>
+    public ClusterImages ForDeployment(bool isRehearsal = false) =>
+        new(store, client, time, recorder) { Resolved = [], IsRehearsal = isRehearsal };
 
     /// <inheritdoc/>
     public async Task<FindHoldersResponse> FindHoldersAsync(NodeIdentity caller, FindHoldersRequest request, CancellationToken cancellation)
     {
         // The name does not matter: a digest identifies the content.
-        var found = await FindAsync(node => node.Id != caller.NodeId, "image@" + request.Digest, cancellation);
-        var nodes = found.Select(one => one.Node).Concat(ManagersWith(request.Digest)).DistinctBy(node => node.Id);
+        var found = await _search.AskAsync(node => node.Id != caller.NodeId, "image@" + request.Digest, cancellation);
+        var nodes = found.Where(one => one.HasImage).Select(one => one.Node).Concat(ManagersWith(request.Digest));
         return new FindHoldersResponse
         {
-            Holders = [.. nodes.Select(node => new ImageHolder { NodeId = node.Id, Address = TaskExecs.AddressOf(node) })],
+            Holders =
+            [
+                .. nodes
+                    .DistinctBy(node => node.Id)
+                    .Select(node => new ImageHolder { NodeId = node.Id, Address = TaskExecs.AddressOf(node) }),
+            ],
         };
     }
 
     /// <inheritdoc/>
-    public Task<FindImageResponse> FindTagAsync(NodeIdentity caller, FindImageRequest request, CancellationToken cancellation) =>
-        FindOnOtherManagersAsync(request.Reference, caller.NodeId, cancellation);
-
-    /// <summary>Returns the newest image that was built, loaded or tagged on any manager, or an empty response.</summary>
-    internal Task<FindImageResponse> FindOnManagersAsync(string tag, CancellationToken cancellation) =>
-        FindOnOtherManagersAsync(tag, nodeId: "", cancellation);
-
-    /// <summary>Returns when an image with a digest was created, or the earliest time if no node has it.</summary>
-    internal async Task<DateTimeOffset> CreationOfAsync(string image, CancellationToken cancellation) =>
-        image.Contains('@', StringComparison.Ordinal)
-            ? (await FindAsync(_ => true, image, cancellation)).Select(one => one.Image.Created).DefaultIfEmpty().Min()
-            : default;
-
-    /// <summary>Returns an empty response if no manager has the tag, except from a registry.</summary>
-    private async Task<FindImageResponse> FindOnOtherManagersAsync(string tag, string nodeId, CancellationToken cancellation)
+    public async Task<FindImageResponse> FindTagAsync(NodeIdentity caller, FindImageRequest request, CancellationToken cancellation)
     {
-        var others = await FindAsync(node => node.Role == NodeRole.Manager && node.Id != nodeId, tag, cancellation);
-        return others.Select(one => one.Image).Where(one => !one.IsFromRegistry).MaxBy(one => (one.Created, one.Reference)) ?? new();
+        await StoreFaults.ReadAsync(store, cancellation);
+        var meaning = await new TagResolver(store, _search).ResolveAsync(request.Reference, cancellation);
+        if (meaning is not { Obstacle: null, Platform: { } platform })
+        {
+            return new();
+        }
+
+        return new()
+        {
+            Reference = meaning.Image,
+
+            // Nodes keep a copy that is newer than this time. A record's image replaces any copy, because a tag may go back.
+            Created = meaning.Source == TagSource.Record ? DateTimeOffset.MaxValue : meaning.Created,
+            Os = platform.Os,
+            Architecture = platform.Architecture,
+        };
     }
 
     /// <summary>
-    /// Returns all ready managers if the cluster's registry has the content, because each of them can provide it.
+    /// Pins the image to a digest, so that all tasks run the same one. This applies to tags in the cluster's registry,
+    /// and to images that were built, loaded or tagged on a manager. Other images are unchanged.
     /// </summary>
+    /// <param name="before">The current spec of a service that is being updated.</param>
+    /// <exception cref="ControlException">409: the image is unknown or out of reach, and another must not take its place.</exception>
+    public async Task<(ServiceSpec Spec, string? Warning)> PinAsync(ServiceSpec spec, ServiceSpec? before, CancellationToken cancellation)
+    {
+        var (image, current) = (spec.Task.Container.Image, before?.Task.Container.Image ?? "");
+        if (image.Contains('@', StringComparison.Ordinal))
+        {
+            return (before is not null && current == image ? WithPlatformsOf(before, spec) : await AdmitAsync(spec, cancellation), null);
+        }
+
+        if (current == image && before?.Task.ForceUpdate == spec.Task.ForceUpdate)
+        {
+            return (spec, null);
+        }
+
+        var meaning = await ResolveAsync(image, cancellation);
+
+        // The manager with the tag may have been replaced or restored since. No other node could resolve that tag.
+        if (meaning.Source == TagSource.None && before is not null && IsKeptAs(image, current))
+        {
+            var kept = $"no manager has the tag {image}, so the service keeps its image. To change it, build it again or name a digest";
+            return (WithPlatformsOf(before, WithImage(spec, current, platform: null)), kept);
+        }
+
+        var awaitsBuild = IsRehearsal && IsBuilt(spec);
+        if (!awaitsBuild && await ObstacleAsync(meaning, current, cancellation) is { } obstacle)
+        {
+            throw new ControlException(409, obstacle);
+        }
+
+        return meaning.Image.Length == 0 ? (spec, null) : (WithImage(spec, meaning.Image, meaning.Platform), WarningOf(image, meaning));
+    }
+
+    /// <summary>Returns whether the cluster decides what the tag means, so that no outside registry may be asked.</summary>
+    public async Task<bool> PinsAsync(string tag, CancellationToken cancellation) =>
+        !tag.Contains('@', StringComparison.Ordinal) && (await ResolveAsync(tag, cancellation)).Source != TagSource.None;
+
+    /// <summary>Returns the tag with the digest that it means, or empty.</summary>
+    public async Task<string> ImageOfAsync(string tag, CancellationToken cancellation) => (await ResolveAsync(tag, cancellation)).Image;
+
+    internal async Task<TagMeaning> ResolveAsync(string tag, CancellationToken cancellation)
+    {
+        var name = TagRecords.NameOf(tag);
+        if (Resolved?.GetValueOrDefault(name) is { } known)
+        {
+            return known;
+        }
+
+        await store.ReadAsync(cancellation);
+        if (recorder?.Own.UnrecordedTags.ContainsKey(name) == true && await recorder.RecordAsync(cancellation) is { } unrecorded)
+        {
+            throw new ControlException(503, unrecorded);
+        }
+
+        var meaning = await new TagResolver(store, _search).ResolveAsync(tag, cancellation);
+        Resolved?.Add(name, meaning);
+        return meaning;
+    }
+
+    /// <summary>Returns why a service must not change from its image to that of a tag, or <c>null</c>.</summary>
+    internal async Task<string?> ObstacleAsync(TagMeaning meaning, string current, CancellationToken cancellation)
+    {
+        if (meaning.Image.Length > 0 && DataInventory.DigestOf(meaning.Image) == DataInventory.DigestOf(current))
+        {
+            return null;
+        }
+
+        var name = meaning.Image.Split('@')[0];
+        var replacesSameTag = current.Split('@') is [var tag, _] && TagRecords.NameOf(tag) == name;
+        if (meaning.SilentManager is { } silent && replacesSameTag)
+        {
+            var isNewer = meaning.Created >= await _search.CreationOfAsync(current, cancellation);
+            return isNewer ? null : $"{silent} does not respond, and {name} of the others may be older than the one in use: build it again";
+        }
+
+        return meaning.Obstacle;
+    }
+
+    /// <summary>Returns whether an image that no record orders is older than one with a digest.</summary>
+    internal async Task<bool> IsOlderAsync(TagMeaning meaning, string image, CancellationToken cancellation) =>
+        meaning.Source == TagSource.Unrecorded
+        && image.Contains('@', StringComparison.Ordinal)
+        && meaning.Created < await _search.CreationOfAsync(image, cancellation);
+
+    private static bool IsBuilt(ServiceSpec spec) => spec.Annotations.Labels.ContainsKey(ProjectLabels.Built);
+
+    /// <summary>Gives a held image the platform that its tag would give it. A deployment's build must still exist.</summary>
+    private async Task<ServiceSpec> AdmitAsync(ServiceSpec spec, CancellationToken cancellation)
+    {
+        var image = spec.Task.Container.Image;
+        var hold = HoldRecords.Find(store.View, DataInventory.DigestOf(image));
+        if (Resolved is not null && IsBuilt(spec))
+        {
+            if (hold is not null && !IsRehearsal)
+            {
+                await ImageHolds.TryRenewAsync(store, hold.Digest, hold.Platform, cancellation);
+            }
+
+            if (!await _search.IsAvailableAsync(image, cancellation))
+            {
+                throw new ControlException(409, $"no node that responds has {image}, which the stack has built: deploy with --build");
+            }
+        }
+
+        return WithImage(spec, image, hold?.Platform);
+    }
+
+    private string? WarningOf(string tag, TagMeaning meaning)
+    {
+        if (meaning.SilentManager is { } silent)
+        {
+            return $"{silent} does not respond, and may have a newer image {tag}";
+        }
+
+        var here = recorder?.Own.Find(tag).Reference ?? "";
+        var isOtherHere = meaning.Source != TagSource.Registry && here.Length > 0 && here != meaning.Image;
+        return isOtherHere ? $"{tag} means the image of another manager. To use this one's, run `swarm tag {tag} {tag}` here" : null;
+    }
+
+    /// <summary>Returns all ready managers if the cluster's registry has the content, because each of them can provide it.</summary>
     private IEnumerable<Node> ManagersWith(string digest) =>
         store.View.RegistryBlobs.Find(digest) is null
             ? []
             : store.View.Nodes.Where(node => node.Role == NodeRole.Manager && node.Status.State == NodeState.Ready);
-
-    /// <summary>
-    /// Pins the image to a digest, so that all tasks run the same one. This applies to tags in the cluster's registry,
-    /// and to images that were built, loaded or tagged on a manager, preferably this one. Other images are unchanged.
-    /// Workers are not asked, because a compromised one could replace any image.
-    /// </summary>
-    /// <param name="nodeId">The id of this node.</param>
-    /// <param name="before">The current spec of a service that is being updated.</param>
-    public async Task<ServiceSpec> PinAsync(ServiceSpec spec, string nodeId, ServiceSpec? before, CancellationToken cancellation)
-    {
-        var image = spec.Task.Container.Image;
-        if (image.Contains('@', StringComparison.Ordinal))
-        {
-            return before?.Task.Container.Image == image ? WithPlatformsOf(before, spec) : spec;
-        }
-
-        var isUnchanged = before?.Task.Container.Image == image && before.Task.ForceUpdate == spec.Task.ForceUpdate;
-        if (isUnchanged)
-        {
-            return spec;
-        }
-
-        if (RegistryNames.Pin(store.View, image) is { } pinned)
-        {
-            return spec with { Task = spec.Task with { Container = spec.Task.Container with { Image = pinned } } };
-        }
-
-        var own = ownImage?.Invoke(image) ?? new();
-        if (own is { Reference.Length: > 0, IsFromRegistry: false })
-        {
-            return WithImage(spec, own);
-        }
-
-        // A pulled image may have come from another manager, which may have built a newer one since.
-        var other = await FindOnOtherManagersAsync(image, nodeId, cancellation);
-        if (other.Reference.Length > 0 && other.Created >= own.Created)
-        {
-            return WithImage(spec, other);
-        }
-
-        // The manager with the tag may have been replaced or restored since. No other node could resolve that tag.
-        if (own.Reference.Length == 0 && before is not null && IsKeptAs(image, before.Task.Container.Image))
-        {
-            var container = spec.Task.Container with { Image = before.Task.Container.Image };
-            return WithPlatformsOf(before, spec with { Task = spec.Task with { Container = container } });
-        }
-
-        return spec;
-    }
-
-    /// <summary>Returns whether <see cref="PinAsync"/> would add a digest to the tag.</summary>
-    public async Task<bool> PinsAsync(string tag, string nodeId, CancellationToken cancellation)
-    {
-        var spec = new ServiceSpec { Task = new TaskSpec { Container = new ContainerSpec { Image = tag } } };
-        var pinned = await PinAsync(spec, nodeId, before: null, cancellation);
-        return pinned.Task.Container.Image != tag;
-    }
 
     /// <summary>
     /// Returns whether a name with a digest has this tag, and means an image that the managers store. Nodes can resolve a tag that names
@@ -128,16 +205,13 @@ public sealed class ClusterImages(
         && (name == tag || name == $"{tag}:latest")
         && RegistryCatalog.FindManifest(store.View, OwnRepositories.Images, digest) is not null;
 
-    private static ServiceSpec WithImage(ServiceSpec spec, FindImageResponse image) =>
+    private static ServiceSpec WithImage(ServiceSpec spec, string image, Platform? platform) =>
         spec with
         {
             Task = spec.Task with
             {
-                Container = spec.Task.Container with { Image = image.Reference },
-                Placement = spec.Task.Placement with
-                {
-                    ImagePlatforms = [new Platform { Os = image.Os, Architecture = image.Architecture }],
-                },
+                Container = spec.Task.Container with { Image = image },
+                Placement = platform is null ? spec.Task.Placement : spec.Task.Placement with { ImagePlatforms = [platform] },
             },
         };
 
@@ -151,34 +225,5 @@ public sealed class ClusterImages(
             ImagePlatforms = known.ImagePlatforms,
         };
         return spec with { Task = spec.Task with { Placement = placement } };
-    }
-
-    /// <summary>Asks all ready nodes that match a condition. Returns those that have the image.</summary>
-    private async Task<IReadOnlyList<(Node Node, FindImageResponse Image)>> FindAsync(
-        Func<Node, bool> condition,
-        string reference,
-        CancellationToken cancellation
-    )
-    {
-        using var timeout = new CancellationTokenSource(Timeout, time);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
-        var request = new FindImageRequest { Reference = reference };
-        var nodes = store.View.Nodes.Where(node => node.Status.State == NodeState.Ready && condition(node));
-        var answers = await Task.WhenAll(nodes.Select(AskAsync));
-        cancellation.ThrowIfCancellationRequested();
-        return [.. answers.Where(one => one.Image.Reference.Length > 0)];
-
-        async Task<(Node Node, FindImageResponse Image)> AskAsync(Node node)
-        {
-            try
-            {
-                return (node, await client.FindImageAsync(TaskExecs.AddressOf(node), node.Id, request, linked.Token));
-            }
-            catch (Exception e) when (e is RpcFault or OperationCanceledException)
-            {
-                // A node that does not respond provides no image either.
-                return (node, new FindImageResponse());
-            }
-        }
     }
 }

@@ -12,13 +12,8 @@ namespace Swarm.Manager.Operations.Logs;
 /// <summary>
 /// Gives managers access to tasks on the nodes of the cluster, and to the networks and images there.
 /// </summary>
-/// <param name="ownImage">Finds an image on this node, given its name.</param>
-public sealed class NodeTaskAccess(
-    IObjectStore store,
-    INodeWorkClient client,
-    TimeProvider time,
-    Func<string, FindImageResponse>? ownImage = null
-)
+/// <param name="tags">Records the tags of this node's images.</param>
+public sealed class NodeTaskAccess(IObjectStore store, INodeWorkClient client, TimeProvider time, TagRecorder? tags = null)
 {
     /// <inheritdoc cref="ManagerLoops.Volumes"/>
     public Rpc.Volumes.VolumeDialer? VolumeDialer { get; init; }
@@ -48,7 +43,10 @@ public sealed class NodeTaskAccess(
 
     public ClusterPaths Paths => new(store, client);
 
-    public ClusterImages Images => new(store, client, time, ownImage);
+    public ClusterImages Images => new(store, client, time, tags);
+
+    /// <summary>Is <c>null</c> on a manager without an engine.</summary>
+    public ImageHolds? Holds => tags is not null && KeepImage is not null ? new(store, tags.Own, KeepImage) : null;
 
     public LoadProbe NewLoadProbe() => new(store, client, time);
 }

@@ -1,3 +1,4 @@
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Operations.Images;
 using Swarm.Manager.Tests.Operations.Logs;
 using Swarm.Model;
@@ -31,10 +32,10 @@ public sealed class ClusterImagesTests
     }
 
     [Fact]
-    public async Task Tag_on_the_node_that_received_the_request_is_pinned()
+    public async Task Tag_without_a_record_is_pinned_with_its_platform()
     {
-        Put("m1", "app", created: 1);
-        Put("m2", "app", created: 2);
+        Put("m1", "app", created: 2);
+        Put("m2", "app", created: 1);
         var task = (await PinAsync("app")).Task;
         Assert.Equal("app:latest@sha256:m1", task.Container.Image);
         Assert.Equal(("linux", "amd64"), task.Placement.ImagePlatforms.Select(one => (one.Os, one.Architecture)).Single());
@@ -81,14 +82,11 @@ public sealed class ClusterImagesTests
         Put("m2", "app", created: 1, isFromRegistry: true);
         Assert.Equal("app", (await PinAsync("app")).Task.Container.Image);
 
-        Put("m1", "nginx", created: 3, isFromRegistry: true);
-        Put("m2", "nginx", created: 2);
-        Assert.Equal("nginx", (await PinAsync("nginx")).Task.Container.Image);
         Assert.Equal("nginx:1@sha256:00", (await PinAsync("nginx:1@sha256:00")).Task.Container.Image);
     }
 
     [Theory]
-    [InlineData(1)]
+    [InlineData(0)]
     [InlineData(2)]
     public async Task Image_of_another_manager_is_pinned_instead_of_a_pulled_copy(int created)
     {
@@ -98,10 +96,10 @@ public sealed class ClusterImagesTests
     }
 
     [Fact]
-    public async Task Tag_is_found_only_on_other_managers()
+    public async Task Tag_is_found_only_on_managers()
     {
-        Put("m2", "app", created: 1);
-        Put("m3", "app", created: 2);
+        Put("m2", "app", created: 2);
+        Put("m3", "app", created: 1);
         Put("w1", "app", created: 3);
         var found = await Images.FindTagAsync(
             new NodeIdentity("m3", NodeRole.Manager, "c1"),
@@ -112,8 +110,19 @@ public sealed class ClusterImagesTests
     }
 
     [Fact]
+    public async Task Tag_without_a_record_does_not_go_back_while_a_manager_is_silent()
+    {
+        Put("m1", "app", created: 1);
+        Put("w1", "app:latest@sha256:00", created: 2);
+        var refusal = await Assert.ThrowsAsync<ControlException>(() => PinAsync("app", Spec("app:latest@sha256:00")));
+        Assert.Contains("silent does not respond", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("may have a newer image", (await Images.PinAsync(Spec("app"), null, None)).Warning, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Update_pins_a_tag_again_only_if_it_is_named_or_forced()
     {
+        Put("w1", "app:latest@sha256:00", created: 0);
         Put("m1", "app", created: 1);
         var before = Spec("app");
         Assert.Equal("app", (await PinAsync("app", before)).Task.Container.Image);
@@ -147,10 +156,10 @@ public sealed class ClusterImagesTests
         Assert.Equal([("m3", "m3:2377"), ("w1", "w1:2377")], found.Holders.Select(one => (one.NodeId, one.Address)).Order());
     }
 
-    private ClusterImages Images =>
-        new(_store, _nodes, TimeProvider.System, reference => _images.GetValueOrDefault("m1 " + reference, new FindImageResponse()));
+    private ClusterImages Images => new(_store, _nodes, TimeProvider.System);
 
-    private Task<ServiceSpec> PinAsync(string image, ServiceSpec? before = null) => Images.PinAsync(Spec(image), "m1", before, None);
+    private async Task<ServiceSpec> PinAsync(string image, ServiceSpec? before = null) =>
+        (await Images.PinAsync(Spec(image), before, None)).Spec;
 
     private static ServiceSpec Spec(string image) => new() { Task = new TaskSpec { Container = new ContainerSpec { Image = image } } };
 

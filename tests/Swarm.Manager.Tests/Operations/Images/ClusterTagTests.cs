@@ -1,0 +1,247 @@
+using Microsoft.Extensions.Time.Testing;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Inventory;
+using Swarm.Manager.Operations.Images;
+using Swarm.Manager.Registry;
+using Swarm.Manager.Tests.Operations.Logs;
+using Swarm.Model;
+using Swarm.Rpc;
+using Swarm.Store;
+
+namespace Swarm.Manager.Tests.Operations.Images;
+
+/// <summary>Three managers that build, hold and resolve the tag "app".</summary>
+public sealed class ClusterTagTests
+{
+    private const string One = "sha256:1",
+        Two = "sha256:2";
+
+    private static readonly CancellationToken None = CancellationToken.None;
+    private readonly FakeTimeProvider _time = new();
+    private readonly ScriptedNodeWork _nodes = new();
+    private readonly HashSet<string> _down = [];
+    private readonly MemoryStore _store;
+    private readonly Manager _m1,
+        _m2,
+        _m3;
+
+    public ClusterTagTests()
+    {
+        _store = new(_time);
+        Assert.True(_store.CommitAsync(new StoreTransaction().Create(new Cluster { Id = "c" }), None).Result.IsCommitted);
+        (_m1, _m2, _m3) = (Add("m1"), Add("m2"), Add("m3"));
+        _nodes.Images = (node, reference, _) =>
+            _down.Contains(node)
+                ? throw new RpcFault(RpcStatus.Unavailable, "no response")
+                : Task.FromResult(new[] { _m1, _m2, _m3 }.Single(one => one.Id == node).Own.Find(reference));
+    }
+
+    [Fact]
+    public async Task Last_tagging_counts_on_all_managers_also_if_it_goes_back()
+    {
+        foreach (var (builder, digest) in new[] { (_m1, One), (_m2, Two), (_m1, One) })
+        {
+            await builder.BuildAsync(digest);
+            foreach (var asked in new[] { _m1, _m2, _m3 })
+            {
+                Assert.Equal($"app:latest@{digest}", await asked.PinAsync("docker.io/library/app"));
+            }
+        }
+
+        Assert.Contains("another manager", (await _m2.Images.PinAsync(Spec("app"), null, None)).Warning, StringComparison.Ordinal);
+        var forWorker = await _m2.Images.FindTagAsync(new("w1", NodeRole.Worker, "c"), new() { Reference = "app" }, None);
+        Assert.Equal($"app:latest@{One}", forWorker.Reference);
+    }
+
+    [Fact]
+    public async Task Earlier_build_does_not_stand_in_for_a_manager_that_is_down()
+    {
+        await _m1.BuildAsync(One);
+        await _m2.BuildAsync(Two);
+        _down.Add("m2");
+        await RefusedAsync("last set on m2", () => _m1.PinAsync());
+        Assert.True(await _m1.Images.PinsAsync("app", None));
+
+        var running = Spec($"app:latest@{Two}");
+        Assert.Equal(running.Task.Container.Image, (await _m1.Images.PinAsync(Spec("app"), running, None)).Spec.Task.Container.Image);
+        await _m1.Images.ForDeployment(isRehearsal: true).PinAsync(Built("app"), null, None);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Tag_that_its_manager_loses_does_not_go_back(bool isPulled)
+    {
+        await _m1.BuildAsync(One);
+        await _m2.BuildAsync(Two);
+        _m2.Own.PruneAll();
+        if (isPulled)
+        {
+            _m2.Own.Pull("sha256:3");
+        }
+
+        Assert.Null(await _m2.Recorder.RecordAsync(None));
+        Assert.False(await _m1.Images.PinsAsync("app", None));
+        await RefusedAsync("m1 has only an earlier one", () => _m1.PinAsync());
+    }
+
+    [Fact]
+    public async Task Tag_goes_with_its_last_copy_and_leaves_no_record()
+    {
+        await _m1.BuildAsync(One);
+        await _m2.BuildAsync(One);
+        _m2.Own.PruneAll();
+        await _m2.Recorder.RecordAsync(None);
+        Assert.Equal($"app:latest@{One}", await _m3.PinAsync());
+        _m1.Own.PruneAll();
+        await _m1.Recorder.RecordAsync(None);
+        Assert.Empty(_store.View.RegistryTags);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Build_without_a_leader_counts_later_unless_another_may_have_followed_it(bool isFollowed)
+    {
+        await _m2.BuildAsync(One);
+        _m1.Link.IsCut = true;
+        _m1.Own.Build(Two);
+        Assert.Contains("app:latest", await _m1.Recorder.RecordAsync(None), StringComparison.Ordinal);
+        if (isFollowed)
+        {
+            await _m2.BuildAsync("sha256:3");
+        }
+
+        _m1.Link.IsCut = false;
+        if (isFollowed)
+        {
+            await RefusedAsync("set on both m2 and m1", () => _m1.PinAsync());
+            await _m1.BuildAsync(Two);
+        }
+
+        Assert.Equal($"app:latest@{Two}", await _m1.PinAsync());
+        Assert.Equal($"app:latest@{Two}", await _m3.PinAsync());
+    }
+
+    [Fact]
+    public async Task Nothing_is_recorded_beside_a_manager_of_the_previous_release()
+    {
+        var old = new NodeDescription { EngineVersion = "1.4.0", LimitsAccess = true };
+        await _store.CommitAsync(new StoreTransaction().Update(_store.View.Nodes.Find("m3")! with { Description = old }), None);
+        await _m1.BuildAsync(One);
+        Assert.Empty(_store.View.RegistryTags);
+        Assert.Equal($"app:latest@{One}", await _m2.PinAsync());
+    }
+
+    [Fact]
+    public async Task Deployment_resolves_a_tag_once()
+    {
+        await _m1.BuildAsync(One);
+        var deployment = _m3.Images.ForDeployment();
+        await deployment.PinAsync(Spec("app"), null, None);
+        await _m2.BuildAsync(Two);
+        Assert.Equal($"app:latest@{One}", (await deployment.PinAsync(Spec("app:latest"), null, None)).Spec.Task.Container.Image);
+    }
+
+    [Fact]
+    public async Task Held_build_outlasts_its_tag_and_a_prune_and_then_expires()
+    {
+        await _m1.BuildAsync(One);
+        var byTag = (await _m1.Images.PinAsync(Spec("app"), null, None)).Spec;
+        await _m1.BuildAsync(Two);
+        var (image, _) = await new ImageHolds(_store, _m1.Own, KeepAsync).HoldAsync("app", One, None);
+        _m1.Own.PruneAll();
+        var held = (await _m2.Images.ForDeployment().PinAsync(Built(image), null, None)).Spec;
+        Assert.Equal(Codec.Serialize(byTag.Task), Codec.Serialize(held.Task));
+        Assert.Contains(One, new DataInventory(_store.View).NeededManifests());
+
+        _time.Advance(RegistryCatalog.UnusedLifetime + HoldRecords.Lifetime);
+        await new RegistryGarbage(_store, _time).CollectAsync(_store.View, None);
+        Assert.Null(HoldRecords.Find(_store.View, One));
+        await RefusedAsync("which the stack has built", () => _m2.Images.ForDeployment().PinAsync(Built(image), null, None));
+    }
+
+    [Fact]
+    public async Task Build_that_is_gone_or_cannot_be_stored_is_not_held()
+    {
+        await _m1.BuildAsync(One);
+        var holds = new ImageHolds(_store, _m1.Own, (_, _) => Task.FromResult<string?>("the disk is full"));
+        await RefusedAsync("was removed right after its build", () => holds.HoldAsync("app", Two, None));
+        await RefusedAsync("the disk is full", () => holds.HoldAsync("app", One, None));
+    }
+
+    private static async Task RefusedAsync(string reason, Func<Task> request) =>
+        Assert.Contains(reason, (await Assert.ThrowsAsync<ControlException>(request)).Message, StringComparison.Ordinal);
+
+    private static ServiceSpec Spec(string image) => new() { Task = new() { Container = new() { Image = image } } };
+
+    private static ServiceSpec Built(string image) =>
+        Spec(image) with
+        {
+            Annotations = new() { Labels = new Annotations().Labels.Add(ProjectLabels.Built, "true") },
+        };
+
+    private async Task<string?> KeepAsync(string image, CancellationToken cancellation)
+    {
+        var (catalog, digest) = (new RegistryCatalog(_store), DataInventory.DigestOf(image));
+        await catalog.AddBlobAsync(OwnRepositories.Images, digest, size: 1, ["m1", "m2"], cancellation);
+        var manifest = new RegistryManifest
+        {
+            Id = RegistryManifest.IdOf(OwnRepositories.Images, digest),
+            Repository = OwnRepositories.Images,
+            Digest = digest,
+        };
+        return await catalog.PutManifestAsync(manifest, tag: null, cancellation);
+    }
+
+    private Manager Add(string id)
+    {
+        var node = new Node
+        {
+            Id = id,
+            Role = NodeRole.Manager,
+            Description = new() { Hostname = id },
+            Status = new() { State = NodeState.Ready, Address = id },
+        };
+        Assert.True(_store.CommitAsync(new StoreTransaction().Create(node), None).Result.IsCommitted);
+        var (link, own) = (new CuttableStore(_store), new ScriptedImages());
+        var recorder = new TagRecorder(link, _nodes, _time, id, own);
+        return new(id, link, own, recorder, new(link, _nodes, _time, recorder));
+    }
+
+    private sealed record Manager(string Id, CuttableStore Link, ScriptedImages Own, TagRecorder Recorder, ClusterImages Images)
+    {
+        internal async Task BuildAsync(string digest)
+        {
+            Own.Build(digest);
+            Assert.Null(await Recorder.RecordAsync(None));
+        }
+
+        internal async Task<string> PinAsync(string tag = "app") =>
+            (await Images.PinAsync(Spec(tag), null, None)).Spec.Task.Container.Image;
+    }
+
+    private sealed class CuttableStore(IObjectStore store) : IObjectStore
+    {
+        internal bool IsCut { get; set; }
+
+        public StoreView View => store.View;
+
+        public Leadership Leadership => IsCut ? Leadership.None : store.Leadership;
+
+        public string? Fault => null;
+
+        public ValueTask<StoreView> ReadAsync(CancellationToken cancellation) =>
+            IsCut ? throw new NoLeaderException() : store.ReadAsync(cancellation);
+
+        public Task<CommitResult> CommitAsync(StoreTransaction transaction, CancellationToken cancellation) =>
+            store.CommitAsync(transaction, cancellation);
+
+        public Task<IReadOnlyList<ConsensusMember>> MembersAsync(CancellationToken cancellation) => store.MembersAsync(cancellation);
+
+        public StoreWatch Watch() => store.Watch();
+
+        public IAsyncEnumerable<Leadership> WatchLeadershipAsync(CancellationToken cancellation) =>
+            store.WatchLeadershipAsync(cancellation);
+    }
+}
