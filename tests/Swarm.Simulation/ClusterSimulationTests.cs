@@ -1,19 +1,13 @@
-using System.Globalization;
 using Swarm.Simulation.Checks;
 using Swarm.Simulation.World;
 
 namespace Swarm.Simulation;
 
-/// <summary>
-/// Simulates whole clusters under seeded faults. A failure prints its log and seed. SWARM_SIM_SEED=n replays that seed
-/// in each scenario and prints all changes. SWARM_SIM_RUNS=n or "all" changes the number of seeds, and SWARM_SIM_FIRST_SEED=n
-/// the first.
-/// </summary>
+/// <summary>Simulates whole clusters under faults, with the <see cref="Seeds"/> that the environment asks for.</summary>
 public sealed class ClusterSimulationTests(ITestOutputHelper output)
 {
     /// <summary>Number of seeds per scenario in a full run.</summary>
     private const int FullRuns = 500;
-    private const int ShortRuns = 25;
     private const int Steps = 40;
     private const int Mishaps = 10;
     private const int Pairs = 4;
@@ -158,42 +152,8 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     [Fact]
     public void A_seed_replays_exactly() => Assert.Equal(Simulate(7), Simulate(7));
 
-    private void SimulateAll(Scenario scenario, int seeds = FullRuns)
-    {
-        if (Environment.GetEnvironmentVariable("SWARM_SIM_SEED") is { Length: > 0 } seed)
-        {
-            Simulate(int.Parse(seed), scenario, output.WriteLine).ForEach(output.WriteLine);
-            return;
-        }
-
-        var runs = Environment.GetEnvironmentVariable("SWARM_SIM_RUNS") switch
-        {
-            null or "" => ShortRuns,
-            "all" => seeds,
-            var asked => int.Parse(asked, CultureInfo.InvariantCulture),
-        };
-        var failures = new SortedDictionary<int, Exception>();
-        var first = int.TryParse(Environment.GetEnvironmentVariable("SWARM_SIM_FIRST_SEED"), out var given) ? given : 1;
-        Parallel.For(first, first + runs, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, one =>
-        {
-            try
-            {
-                Simulate(one, scenario);
-            }
-            catch (Exception error)
-            {
-                lock (failures)
-                {
-                    failures[one] = error;
-                }
-            }
-        });
-        Assert.True(
-            failures.Count == 0,
-            string.Join('\n', failures.Take(5).Select(one => $"{scenario}, SWARM_SIM_SEED={one.Key}: {one.Value}"))
-                + $"\n{failures.Count} of {runs} seeds failed: {string.Join(' ', failures.Keys)}"
-        );
-    }
+    private void SimulateAll(Scenario scenario, int seeds = FullRuns) =>
+        Seeds.Run($"{scenario}", seeds, output, (seed, trace) => Simulate(seed, scenario, trace));
 
     /// <summary>Simulates one cluster and returns the log of what happened.</summary>
     private static List<string> Simulate(int seed, Scenario scenario = Scenario.Plain, Action<string>? trace = null)
@@ -351,7 +311,7 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
         return Play(steps, workload.Log);
     }
 
-    private static List<string> Play(List<Action> steps, List<string> log)
+    internal static List<string> Play(List<Action> steps, List<string> log)
     {
         try
         {

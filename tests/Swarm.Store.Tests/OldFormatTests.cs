@@ -154,6 +154,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("entrances.snapshot"))), GoldenEntrances.All);
 
     [Fact]
+    public void Record_of_the_first_large_deployment_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("large-deployments.snapshot"))), GoldenLargeDeployments.All);
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");

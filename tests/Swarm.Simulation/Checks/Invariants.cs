@@ -32,6 +32,9 @@ public sealed class Invariants(SimulatedCluster world)
 
     internal DeploymentLaws? Deployments { get; init; }
 
+    /// <summary>A further law of the workload, which returns its violations.</summary>
+    internal Func<StoreCommit, IEnumerable<string>>? OfWorkload { get; set; }
+
     /// <summary>A container takes an order at the first and at the last moment of its life.</summary>
     public void OnOrder(string nodeId, SwarmTask task) => _violations.AddRange(Volumes.OnOrder(nodeId, task));
 
@@ -52,6 +55,7 @@ public sealed class Invariants(SimulatedCluster world)
             _violations.AddRange(_serving.OnCommit(commit));
             _violations.AddRange(_attempts.OnCommit(commit));
             _violations.AddRange(Room?.OnCommit(commit) ?? []);
+            _violations.AddRange(OfWorkload?.Invoke(commit) ?? []);
             _violations.AddRange(Deployments?.OnCommit(commit) ?? []);
             foreach (var change in commit.Changes)
             {

@@ -107,7 +107,7 @@ internal sealed class Operator(SimulatedCluster world)
             return _nodes.UpdateAsync(node.Id, node.Meta.Version, change(node.Spec), default);
         });
 
-    private T Request<T>(Func<Task<T>> request)
+    internal T Request<T>(Func<Task<T>> request)
     {
         Task<T>? ended = null;
         Request(Task () => ended = request());

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Swarm.Manager;
 using Swarm.Manager.Dispatch;
@@ -25,7 +26,14 @@ public sealed class SimulatedCluster
     private TaskCompletionSource _leadershipChanged = new();
 
     /// <param name="outside">With it, the leader also runs the loops that would call registries and other nodes.</param>
-    public SimulatedCluster(int seed, int machines, Scenario scenario, Func<IObjectStore, TimeProvider, LeaderOutside>? outside = null)
+    /// <param name="loggers">Those of the leader's loops.</param>
+    public SimulatedCluster(
+        int seed,
+        int machines,
+        Scenario scenario,
+        Func<IObjectStore, TimeProvider, LeaderOutside>? outside = null,
+        ILoggerFactory? loggers = null
+    )
     {
         Random = new Random(seed);
         Clocks = new MachineClocks(Time, seed);
@@ -74,7 +82,7 @@ public sealed class SimulatedCluster
                 _dispatchers.Add(dispatcher);
                 Track(
                     $"manager {i}",
-                    new ManagerLoops(store, dispatcher, clock, Random, NullLoggerFactory.Instance)
+                    new ManagerLoops(store, dispatcher, clock, Random, loggers ?? NullLoggerFactory.Instance)
                     {
                         Volumes = Dial,
                         Outside = outside?.Invoke(store, clock),

@@ -15,6 +15,7 @@ internal static class Round
         }
 
         draft = TakeAll(draft, draft.Steps.Where(step => step.IsUnderWay()), StepEvents.Of);
+        draft = TakeAll(draft, draft.Steps.Where(step => step.State == StepState.Done), StepEvents.OfDone);
 
         // A step begins only on a view that has all earlier writes.
         if (!draft.HasFailed && draft.Writes.IsEmpty)

@@ -1,12 +1,13 @@
 using Swarm.Manager.Deployments.Records;
 using Swarm.Manager.Features.Dependencies;
+using Swarm.Manager.Labels;
 using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Model.Convergence;
 
 namespace Swarm.Manager.Deployments.Steps;
 
-/// <summary>Turns what it sees of a step that is under way into one event.</summary>
+/// <summary>Turns what it sees of a step that has begun into one event.</summary>
 internal static class StepEvents
 {
     internal static Observation Of(Draft draft, DeploymentStep step)
@@ -34,6 +35,25 @@ internal static class StepEvents
         }
 
         return OfConvergence(draft, step, service);
+    }
+
+    /// <summary>A deployment completes only if each service still has its release. Returns <c>null</c> if this one has.</summary>
+    internal static Observation? OfDone(Draft draft, DeploymentStep step)
+    {
+        if (draft.HasFailed || step.Action >= StepAction.Remove)
+        {
+            return null;
+        }
+
+        if (draft.ServiceOf(step) is not { } service)
+        {
+            return new(StepEvent.Overtaken, "it was removed meanwhile");
+        }
+
+        // A service that follows its tag runs as written, whichever image that gives it.
+        var updatesItself = step.Action == StepAction.None && UpdateSettings.IsFollowing(service.Spec);
+        var isOvertaken = !updatesItself && !StepSpecs.HasRelease(service, step.To);
+        return isOvertaken ? new(StepEvent.Overtaken, "another command has given it another release") : null;
     }
 
     /// <summary>Returns whether the service rolls back from the step's release. The step of a stack's rollback goes to its release.</summary>

@@ -29,7 +29,7 @@ internal static class StepMachine
 
     internal static readonly Transition[] Table =
     [
-        new([Waiting, .. UnderWay], StepEvent.Overtaken, Superseded),
+        new([Waiting, .. UnderWay, Done], StepEvent.Overtaken, Superseded),
         new([Waiting, .. UnderWay], StepEvent.Blocked, null),
         new([Waiting, .. UnderWay], StepEvent.BlockedTooLong, Failed, StepEffect.FailDeployment),
         // Before the step has begun.
