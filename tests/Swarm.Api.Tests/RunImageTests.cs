@@ -2,8 +2,10 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Swarm.Manager.Features.Updates;
+using Swarm.Manager.Operations.Images;
 using Swarm.Manager.Operations.Logs;
 using Swarm.Model;
+using Swarm.Rpc.Work;
 
 namespace Swarm.Api.Tests;
 
@@ -18,7 +20,8 @@ public sealed class RunImageTests : IAsyncLifetime, IOutsideRegistries
     public async ValueTask InitializeAsync()
     {
         _host = await ClusterHost.StartManagerAsync();
-        _host.Node.Tasks = new NodeTaskAccess(_host.Store, null!, TimeProvider.System);
+        var tags = new TagRecorder(_host.Store, null!, TimeProvider.System, _host.Node.State.NodeId, new NoImages());
+        _host.Node.Tasks = new NodeTaskAccess(_host.Store, null!, TimeProvider.System, tags);
         _host.Node.Follower = new ImageFollower(_host.Store, _host.Node.Tasks.Images, this, TimeProvider.System);
         Platform[] platforms = [new() { Os = "linux", Architecture = "arm64" }];
         var task = new TaskSpec
@@ -98,5 +101,18 @@ public sealed class RunImageTests : IAsyncLifetime, IOutsideRegistries
         using var response = await _host.Http.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         using var lines = new StreamReader(await response.EnsureSuccessStatusCode().Content.ReadAsStreamAsync());
         return (JsonDocument.Parse((await lines.ReadLineAsync())!).RootElement, _host.Store.View.Tasks.Single().Spec);
+    }
+
+    private sealed class NoImages : IOwnImages
+    {
+        public long Version => 0;
+
+        public IReadOnlyDictionary<string, long> UnrecordedTags { get; } = new Dictionary<string, long>();
+
+        public FindImageResponse Find(string reference) => new();
+
+        public void MarkRecorded(string tag, long version) => throw new NotSupportedException();
+
+        public PinnedImage? TryPin(string id) => null;
     }
 }
