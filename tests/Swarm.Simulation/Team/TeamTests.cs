@@ -5,7 +5,7 @@ namespace Swarm.Simulation.Team;
 
 public sealed class TeamTests(ITestOutputHelper output)
 {
-    private const int Steps = 40;
+    private const int Steps = 30;
 
     /// <summary>The rarest transitions need this many seeds.</summary>
     private const int RunsForAllRows = 200;

@@ -6,12 +6,13 @@ using Swarm.Store;
 namespace Swarm.Simulation.Team;
 
 /// <summary>
-/// Two clients build, deploy, prune and roll back at once, through different managers. Meanwhile nodes fall silent, leaders change, and
-/// somebody repairs a service by hand or takes its port.
+/// Two clients build, deploy, prune and roll back at once, through different managers. Meanwhile nodes fall silent, leaders change, images
+/// break, and somebody repairs a service by hand or takes its port.
 /// </summary>
 internal sealed class TeamWorkload
 {
     private const string Neighbour = "neighbour";
+    private const int MaxLooks = 8;
 
     /// <summary>A database, a job and two rolling updates, one after the other.</summary>
     private static readonly TimeSpan MaxDeployment = TimeSpan.FromMinutes(4);
@@ -50,7 +51,7 @@ internal sealed class TeamWorkload
 
     internal void Step()
     {
-        Action step = _random.Next(20) switch
+        Action step = _random.Next(21) switch
         {
             < 12 => Pick(_clients).Act,
             12 => () => Do("cleanup", Prune),
@@ -58,6 +59,7 @@ internal sealed class TeamWorkload
             14 or 15 => () => Do(Neighbour, TakePort),
             16 or 17 => () => Do("network", Partition),
             18 => () => Do("operator", Promote),
+            19 => () => Do("image", BreakRunningImage),
             _ => () => Do("election", Elect),
         };
         step();
@@ -68,6 +70,7 @@ internal sealed class TeamWorkload
     internal void Repair()
     {
         _world.Call(() => _world.Machines.ForEach(machine => machine.Heal()));
+        _world.Machines.ForEach(machine => machine.Executor.CannotStart = _ => false);
         Wait(TimeSpan.FromSeconds(5));
         var begun = _clients[0].DeploySoundFiles()!;
         _world.Run(MaxDeployment, () => _clients[0].HasNews);
@@ -126,7 +129,7 @@ internal sealed class TeamWorkload
         return $"gives {name} {image}";
     }
 
-    /// <summary>It prefers a port that the stack may still need, for a rollback or for a step that waits.</summary>
+    /// <summary>It lies in wait for the port of worker, which a rollback would need again.</summary>
     private string TakePort()
     {
         if (_user.Service(Neighbour) is not null)
@@ -135,11 +138,17 @@ internal sealed class TeamWorkload
             return "leaves";
         }
 
-        var port = _user.Service(Shop.Worker)?.PreviousSpec?.Endpoint?.Ports is [var earlier]
-            ? earlier.PublishedPort
-            : Pick(TeamFiles.Ports);
+        var port = PortOfWorker() ?? Pick(TeamFiles.Ports);
+        for (var look = 0; look < MaxLooks && PortOfWorker() == port; look++)
+        {
+            Pick(_clients).Act();
+            Wait(TimeSpan.FromSeconds(3));
+        }
+
         _user.Create(TeamFiles.Publishing(Operator.WithImage(new() { Annotations = new() { Name = Neighbour } }, "image:1"), port));
         return $"takes port {port}";
+
+        int? PortOfWorker() => _user.Service(Shop.Worker)?.Endpoint.Ports is [var first, ..] ? first.PublishedPort : null;
     }
 
     private string Partition()
@@ -157,6 +166,14 @@ internal sealed class TeamWorkload
             ?? Pick([.. _world.Machines]);
         _world.Call(() => machine.Suffer(outage));
         return $"gives {machine.Id} a {outage}";
+    }
+
+    /// <summary>Its tasks go on, but no rollback can start another.</summary>
+    private string BreakRunningImage()
+    {
+        var broken = _user.Service(Shop.Worker)?.Spec.Task.Container.Image;
+        _world.Machines.ForEach(machine => machine.Executor.CannotStart = image => image == broken);
+        return $"{broken} cannot start any more";
     }
 
     private string Promote()
