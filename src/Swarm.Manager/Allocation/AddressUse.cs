@@ -1,5 +1,4 @@
 using Swarm.Manager.Loops;
-using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -40,39 +39,6 @@ internal sealed record AddressUse(Network Network, long Capacity, long Demand)
             + (id == ingress ? view.Nodes.Count + view.Services.In(ServicesByNetwork).CountOf(AnyIngress) : 0);
     }
 
-    /// <summary>Returns the use of all networks that have addresses, once each service has the tasks that its spec asks for.</summary>
-    internal static IEnumerable<AddressUse> Planned(StoreView view)
-    {
-        var ingress = NetworkNeeds.IngressOf(view)?.Id;
-        var services = view
-            .Services.Where(service => !service.PendingDelete)
-            .SelectMany(service => NetworksOf(service.Spec, ingress), (service, id) => (Id: id, Service: service))
-            .ToLookup(one => one.Id, one => one.Service);
-        var containers = view
-            .Tasks.Where(task => task.Spec.Attached is not null && !task.Status.State.IsTerminal())
-            .SelectMany(task => task.Networks)
-            .ToLookup(attachment => attachment.NetworkId);
-        return view
-            .Networks.Where(network => !network.Pools.IsEmpty)
-            .Select(network => new AddressUse(network, new NetworkAddresses(network).Free, DemandOf(network.Id)));
-
-        // The tasks of jobs end, so they can take turns with one address.
-        long DemandOf(string id) =>
-            services[id].Count(HasVirtualIps)
-            + services[id].Sum(service => LastingTasksOf(service.Spec))
-            + (services[id].Any(service => service.Spec.Mode.IsJob()) ? 1 : 0)
-            + containers[id].Count()
-            + (id == ingress ? view.Nodes.Count : 0);
-
-        long LastingTasksOf(ServiceSpec spec) =>
-            spec.Mode switch
-            {
-                ServiceMode.Replicated => int.CreateSaturating(spec.Replicas),
-                ServiceMode.Global => view.Nodes.Where(NodeHealth.TakesTasks).Count(EligibleNodes.Of(spec.Task)),
-                _ => 0,
-            };
-    }
-
     /// <summary>Returns the networks on which each task of the spec needs an address.</summary>
     internal static IEnumerable<string> NetworksOf(ServiceSpec spec, string? ingress)
     {
@@ -94,7 +60,7 @@ internal sealed record AddressUse(Network Network, long Capacity, long Demand)
         return task.Networks.Select(attachment => attachment.NetworkId);
     }
 
-    private static bool HasVirtualIps(Service service) =>
+    internal static bool HasVirtualIps(Service service) =>
         !service.PendingDelete && service.Spec.Endpoint?.Mode != ResolutionMode.DnsRoundRobin;
 
     private static bool IsNew(SwarmTask task) => task is { Status.State: TaskState.New, DesiredState: <= TaskState.Running };

@@ -1,4 +1,4 @@
-using Swarm.Manager.Allocation;
+using Swarm.Manager.Control;
 using Swarm.Manager.Control;
 using Swarm.Manager.Control.Requests;
 
@@ -18,7 +18,7 @@ public sealed class AddressRoomTests : AllocationScenario
         AddressRoom.Ensure(empty, Cluster.View);
 
         Assert.Equal(4, Running.Count());
-        Assert.Equal(5, AddressUse.Planned(Cluster.View).Single(use => use.Network.Id == "one").Demand);
+        Assert.Equal(5, AddressRoom.Planned(Cluster.View).Single(use => use.Network.Id == "one").Demand);
     }
 
     [Fact]

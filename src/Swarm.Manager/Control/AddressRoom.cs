@@ -1,8 +1,11 @@
 using Swarm.Manager.Allocation;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Loops;
+using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Control.Requests;
+namespace Swarm.Manager.Control;
 
 /// <summary>Refuses a stack whose services could not all get addresses.</summary>
 public static class AddressRoom
@@ -14,9 +17,8 @@ public static class AddressRoom
     /// <exception cref="ControlException">A network is too small.</exception>
     public static void Ensure(StoreView before, StoreView after)
     {
-        var earlier = AddressUse.Planned(before).ToDictionary(use => use.Network.Id, use => use.Demand);
-        var problems = AddressUse
-            .Planned(after)
+        var earlier = Planned(before).ToDictionary(use => use.Network.Id, use => use.Demand);
+        var problems = Planned(after)
             .Where(use => use.Demand > use.Capacity && use.Demand > earlier.GetValueOrDefault(use.Network.Id))
             .Select(use => $"network {use.Name} has {use.Capacity} addresses, and would need {use.Demand}. {Remedy(use, before, after)}")
             .ToList();
@@ -24,6 +26,39 @@ public static class AddressRoom
         {
             throw ControlException.Invalid(string.Join('\n', problems));
         }
+    }
+
+    /// <summary>Returns the use of all networks that have addresses, once each service has the tasks that its spec asks for.</summary>
+    internal static IEnumerable<AddressUse> Planned(StoreView view)
+    {
+        var ingress = NetworkNeeds.IngressOf(view)?.Id;
+        var services = view
+            .Services.Where(service => !service.PendingDelete)
+            .SelectMany(service => AddressUse.NetworksOf(service.Spec, ingress), (service, id) => (Id: id, Service: service))
+            .ToLookup(one => one.Id, one => one.Service);
+        var containers = view
+            .Tasks.Where(task => task.Spec.Attached is not null && !task.Status.State.IsTerminal())
+            .SelectMany(task => task.Networks)
+            .ToLookup(attachment => attachment.NetworkId);
+        return view
+            .Networks.Where(network => !network.Pools.IsEmpty)
+            .Select(network => new AddressUse(network, new NetworkAddresses(network).Free, DemandOf(network.Id)));
+
+        // The tasks of jobs end, so they can take turns with one address.
+        long DemandOf(string id) =>
+            services[id].Count(AddressUse.HasVirtualIps)
+            + services[id].Sum(service => LastingTasksOf(service.Spec))
+            + (services[id].Any(service => service.Spec.Mode.IsJob()) ? 1 : 0)
+            + containers[id].Count()
+            + (id == ingress ? view.Nodes.Count : 0);
+
+        long LastingTasksOf(ServiceSpec spec) =>
+            spec.Mode switch
+            {
+                ServiceMode.Replicated => int.CreateSaturating(spec.Replicas),
+                ServiceMode.Global => view.Nodes.Where(NodeHealth.TakesTasks).Count(EligibleNodes.Of(spec.Task)),
+                _ => 0,
+            };
     }
 
     private static string Remedy(AddressUse use, StoreView before, StoreView after)
