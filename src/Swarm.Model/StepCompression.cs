@@ -2,7 +2,7 @@ using System.IO.Compression;
 
 namespace Swarm.Model;
 
-/// <summary>Compresses the steps of a large deployment. Its specs mostly repeat each other, further apart than Deflate looks back.</summary>
+/// <summary>Compresses the steps of a large deployment. Its specs repeat each other, further apart than Deflate looks back.</summary>
 internal static class StepCompression
 {
     internal static byte[] Compress(ImmutableArray<DeploymentStep> steps)

@@ -1,6 +1,6 @@
 namespace Swarm.Model.Convergence;
 
-/// <summary>What <see cref="ConvergenceJudge"/> knows of a service. The leader takes it from the store, and a client from the API.</summary>
+/// <summary>What <see cref="ConvergenceJudge"/> knows of a service. The leader reads it from the store, a client from the API.</summary>
 /// <param name="Time">When the facts were true, on the clock that has made their other times.</param>
 /// <param name="Wanted">The replicas, the completions of a job, or the nodes on which a global service may run.</param>
 /// <param name="Slots">The tasks of the current spec, and of a job's current run, newest first in each slot.</param>

@@ -15,7 +15,7 @@ public enum Standing
     Halted,
 }
 
-/// <param name="Reason">Completes a sentence whose subject is the service, if it is stuck. Otherwise it is the update's message, or empty.</param>
+/// <param name="Reason">If the service is stuck, it completes a sentence about it. Otherwise it is the update's message, or empty.</param>
 public sealed record Verdict(Standing Standing, Progress Progress, string Reason = "")
 {
     /// <summary>The clock for the next look, or <c>null</c> if the time so far does not count.</summary>

@@ -17,7 +17,7 @@ public sealed record Progress(int Done, int Wanted)
 
     public bool IsComplete => Done >= Wanted;
 
-    /// <summary>It runs a job, pulls an image, moves a volume, or is in an update. These may take long, and have limits of their own.</summary>
+    /// <summary>It runs a job, pulls an image, moves a volume, or is in an update. These take long, and have their own limits.</summary>
     internal bool IsBusy { get; init; }
 
     /// <summary>Why a task that began with empty data is not healthy yet, or <c>null</c>.</summary>
