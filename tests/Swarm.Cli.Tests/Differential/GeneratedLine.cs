@@ -21,6 +21,7 @@ internal sealed record GeneratedLine(
         "service update --detach",
         "service update --group",
         "stack deploy --dry-run",
+        "stack deploy --allow-rejected",
         "stack deploy --build",
         "stack deploy --detach",
         "stack deploy --env-file",
@@ -29,6 +30,7 @@ internal sealed record GeneratedLine(
         "stack deploy --message",
         "stack deploy --node",
         "stack deploy --profile",
+        "stack deploy --rollback-on-failure",
         "stack deploy --stop-jobs",
     ];
 
