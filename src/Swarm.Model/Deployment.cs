@@ -137,7 +137,7 @@ public sealed record DeploymentStep : VersionedRecord
     [Key(3)]
     public StepState State { get; init; }
 
-    /// <summary>Whether the service is a job without a schedule.</summary>
+    /// <summary>Whether the service is a job without a schedule, which the step therefore runs.</summary>
     [Key(4)]
     public bool IsJob { get; init; }
 
@@ -190,9 +190,19 @@ public sealed record DeploymentStep : VersionedRecord
     [Key(17)]
     public bool IsExcused { get; init; }
 
-    /// <summary>Whether its service went back only because another one had.</summary>
+    /// <summary>Whether its service was stopped or taken back only because of another step.</summary>
     [Key(18)]
     public bool HasFollowed { get; init; }
+
+    [IgnoreMember]
+    public bool IsRemoval => Action is StepAction.Remove or StepAction.MakeWay;
+
+    [IgnoreMember]
+    public bool IsChange => Action == StepAction.Apply || IsRemoval;
+
+    /// <summary>Whether it has failed by itself, and not because of another step.</summary>
+    [IgnoreMember]
+    public bool IsCulprit => State is StepState.Failed or StepState.RolledBack && !HasFollowed;
 }
 
 public enum StepAction : byte
@@ -208,7 +218,7 @@ public enum StepAction : byte
     /// <summary>The service is removed when all others have begun.</summary>
     Remove = 3,
 
-    /// <summary>The service is removed before others begin, because they take over its ports, its site or its data.</summary>
+    /// <summary>The service is removed as soon as a step is due that takes over its ports, its site or its data.</summary>
     MakeWay = 4,
 }
 

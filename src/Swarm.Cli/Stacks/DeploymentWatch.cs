@@ -54,7 +54,7 @@ internal sealed class DeploymentWatch(Session session, string stack, WaitFlags w
             );
         }
 
-        return deployment.Cause.Length == 0 ? 0 : 1;
+        return deployment.CannotComplete ? 1 : 0;
     }
 
     /// <summary>Follows and reports the rollback that has taken over from a failed deployment.</summary>
@@ -79,9 +79,9 @@ internal sealed class DeploymentWatch(Session session, string stack, WaitFlags w
             }
         }
 
-        if (deployment.Cause.Length > 0)
+        if (deployment.CannotComplete)
         {
-            var outcome = deployment.Outcome == StepInfo.Superseded ? "was superseded before it completed" : "has failed";
+            var outcome = deployment.Outcome == DeploymentInfo.Superseded ? "was superseded before it completed" : "has failed";
             await session.Error.WriteLineAsync($"deployment {deployment.Number} of stack {stack} {outcome}: {deployment.Cause}");
         }
     }
@@ -92,8 +92,7 @@ internal sealed class DeploymentWatch(Session session, string stack, WaitFlags w
         var steps = deployment.Services;
         var isChanging = steps.Any(step => step is { IsChanged: true, State: StepInfo.Running or StepInfo.RollingBack });
         var isAboutToBegin = steps.Any(step => step is { State: StepInfo.Waiting, Waits: false });
-        var hasFailed = deployment.Cause.Length > 0;
-        return steps.Any(step => step.State == StepInfo.Holding) && !isChanging && !isAboutToBegin && !hasFailed;
+        return steps.Any(step => step.State == StepInfo.Holding) && !isChanging && !isAboutToBegin && !deployment.CannotComplete;
     }
 
     private async Task<DeploymentInfo> ReadAsync(DeploymentInfo known, CancellationToken cancellation)

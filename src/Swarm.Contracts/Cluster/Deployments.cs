@@ -78,7 +78,12 @@ public sealed record DeploymentInfo(
 {
     public const string Running = "running",
         Completed = "completed",
+        Superseded = "superseded",
         Rollback = "rollback";
+
+    /// <summary>Whether it has failed or was superseded. A failed one is still running while it winds down.</summary>
+    [JsonIgnore]
+    public bool CannotComplete => Cause.Length > 0;
 
     /// <summary>The number of the rollback that has taken over in order to undo it.</summary>
     public int? RolledBackBy { get; init; }

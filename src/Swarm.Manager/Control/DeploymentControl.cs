@@ -115,14 +115,14 @@ public sealed class DeploymentControl(
     /// <summary>Returns whether a running deployment leads to the same result, as when CI repeats a cancelled command.</summary>
     private static bool LeadsTo(Deployment running, List<DeploymentStep> steps, List<ServiceSpec> specs, StoreView view)
     {
-        var removals = running.Steps.Where(step => step is { Action: >= StepAction.Remove, State: StepState.Waiting });
+        var removals = running.Steps.Where(step => step is { IsRemoval: true, State: StepState.Waiting });
         var changes = running.Steps.Where(step => step.Action is StepAction.Watch or StepAction.Apply).ToDictionary(step => step.Name);
         return running is { Kind: DeploymentKind.Release, FailedAt: null }
             && changes.Keys.All(name => specs.Exists(spec => spec.Annotations.Name == name))
             && removals
                 .Select(step => step.ServiceId)
                 .ToHashSet()
-                .SetEquals(steps.Where(step => step.Action >= StepAction.Remove).Select(step => step.ServiceId))
+                .SetEquals(steps.Where(step => step.IsRemoval).Select(step => step.ServiceId))
             && specs.Zip(steps).All(pair => IsSame(pair.First, pair.Second));
 
         bool IsSame(ServiceSpec spec, DeploymentStep step) =>
@@ -156,10 +156,11 @@ public sealed class DeploymentControl(
             return (addsRollback ? new StoreTransaction().Update(running with { RollsBackOnFailure = true }) : new(), running);
         }
 
-        if (running is null && !steps.Exists(step => step.Action >= StepAction.Apply))
+        if (running is null && !steps.Exists(step => step.IsChange))
         {
-            var failed = view.DeploymentsOf(release.Stack).TakeLast(1).Where(last => last is { FailedAt: not null, IsAnswered: false });
-            return (failed.Aggregate(new StoreTransaction(), (all, last) => all.Update(last with { IsAnswered = true })), null);
+            var failed = view.OpenFailureOf(release.Stack);
+            var answers = failed is not null && view.Covers(steps, failed);
+            return (answers ? new StoreTransaction().Update(failed! with { IsAnswered = true }) : new(), null);
         }
 
         var next = New(release.Stack, release.Message) with

@@ -2,8 +2,10 @@ using Swarm.Manager.Deployments.Records;
 using Swarm.Manager.Features.Dependencies;
 using Swarm.Manager.History;
 using Swarm.Manager.Migrations;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
+using Swarm.Rpc.Work;
 using Swarm.Store;
 
 namespace Swarm.Manager.Control;
@@ -19,7 +21,8 @@ public static class DeploymentPlan
         var byName = specs.ToDictionary(spec => spec.Annotations.Name);
         var changed = steps.Select(step => step.Staged).OfType<ServiceSpec>().Where(spec => !HasNoTasks(spec));
         var due = StackJobs.AwaitedBy(changed, byName.GetValueOrDefault);
-        return steps.ConvertAll(step => due.Contains(step.Name) ? StepSpecs.Applying(Find(view, step.Name), byName[step.Name]) : step);
+        steps = steps.ConvertAll(step => due.Contains(step.Name) ? StepSpecs.Applying(Find(view, step.Name), byName[step.Name]) : step);
+        return steps.ConvertAll(step => step with { IsExcused = Find(view, step.Name) is { } service && IsDown(view, service) });
     }
 
     internal static bool HasNoTasks(ServiceSpec spec) => spec is { Mode: ServiceMode.Replicated, Replicas: 0 };
@@ -34,6 +37,11 @@ public static class DeploymentPlan
         {
             Task = spec.Task with { ForceUpdate = Math.Max(spec.Task.ForceUpdate, service.Spec.Task.ForceUpdate) },
         };
+
+    /// <summary>None of its tasks runs, for a cause that `swarm doctor` knows. It is not merely starting.</summary>
+    private static bool IsDown(StoreView view, Service service) =>
+        !view.TasksOfService(service.Id).Any(task => ServiceTrouble.Runs(view, task))
+        && ServiceTrouble.Of(view, service, view.Now) is { Level: FindingLevel.Failure };
 
     private static Service? Find(StoreView view, string name) =>
         view.Services.FindByName(name) is { } found ? OlderServices.Adopted(found) : null;

@@ -28,7 +28,7 @@ public sealed record DeploymentUndo(List<int> Numbers, List<DeploymentStep> Step
         var undo = new DeploymentUndo(undone.ConvertAll(one => one.Number), [], []);
         var begun = undone
             .SelectMany(one => one.Steps)
-            .Where(step => step is { HasBegun: true } or { Action: >= StepAction.Remove, State: StepState.Done });
+            .Where(step => step is { HasBegun: true } or { IsRemoval: true, State: StepState.Done });
         foreach (var steps in begun.GroupBy(step => step.Name))
         {
             if (view.Services.Find(steps.Last().ServiceId) is not { PendingDelete: false } found)

@@ -22,8 +22,10 @@ public sealed class RejectedImages
             var byDigest = service.History.Revisions.GroupBy(revision => DigestOf(RevisionArchive.SpecOf(service, revision.Number)));
             foreach (var revisions in byDigest.Where(revisions => revisions.Key is not null))
             {
-                // If the image has also worked, the rollback concerned something else.
-                var hasWorked = revisions.Any(revision => revision is { IsRejected: false, State: RevisionState.Stable });
+                // If the image has also worked, the rollback concerned something else. The revisions of a job have no verdict.
+                var hasWorked = revisions.Any(revision =>
+                    !revision.IsRejected && (revision.State == RevisionState.Stable || service.Job is not null)
+                );
                 var last = revisions.Last();
                 if (last.IsRejected && !hasWorked && !WasTakenAlong(history, service, last.Number))
                 {
@@ -56,8 +58,7 @@ public sealed class RejectedImages
         history.Exists(deployment =>
         {
             var step = deployment.Steps.FirstOrDefault(one => one.ServiceId == service.Id && one.HasBegun && one.To == revision);
-            var hasUndoneItself =
-                deployment is { RollsBackOnFailure: true, FailedAt: not null } && deployment.RollbackIn(history) is not null;
+            var hasUndoneItself = deployment.HasUndoneItself(history);
             return step is { HasFollowed: true } || (hasUndoneItself && step is { State: StepState.Done });
         });
 }

@@ -45,14 +45,15 @@ public static class ConvergenceJudge
             return verdict;
         }
 
-        clock = Patience.After(clock, counted, now);
+        var isSilent = facts.UnknownOutcome is not null;
+        clock = Patience.After(clock?.CountsSilence == isSilent ? clock : null, counted, now) with { CountsSilence = isSilent };
         if (clock.ReasonToGiveUp(counted, facts.Limits, now) is not { } problem)
         {
             return verdict with { Clock = clock };
         }
 
         var reached = $"{progress.Done} out of {progress.Wanted} tasks{(facts.Mode.IsJob() ? " complete" : "")}";
-        var outcome = facts.UnknownOutcome is null ? $"did not converge ({reached})" : "has an unknown outcome";
+        var outcome = isSilent ? "has an unknown outcome" : $"did not converge ({reached})";
         return new(Standing.Stuck, progress, $"{outcome}: {problem}") { Clock = clock };
     }
 

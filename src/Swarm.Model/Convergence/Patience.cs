@@ -5,6 +5,9 @@ public sealed record Patience
 {
     private Patience(DateTimeOffset start) => ProgressedAt = start;
 
+    /// <summary>Whether it counts the silence of a job's node, which has a time of its own.</summary>
+    internal bool CountsSilence { get; init; }
+
     private int MostDone { get; init; }
 
     private DateTimeOffset ProgressedAt { get; init; }

@@ -9,7 +9,7 @@ public sealed record Progress(int Done, int Wanted)
     /// <summary>What keeps it from going on. It is <c>null</c> if nothing is known, or while a task is being tried.</summary>
     public string? Problem { get; init; }
 
-    /// <summary>Nothing is being tried again, or that cannot help.</summary>
+    /// <summary>Nothing is being tried again, or that cannot help. It shortens only the wait for a <see cref="Problem"/>.</summary>
     public bool IsFinal { get; init; }
 
     /// <summary>The last task that has failed, in a slot that is not done. It is empty if there is none.</summary>

@@ -106,6 +106,6 @@ internal static class StackPages
             <h2>History</h2>{deployments}
             """;
 
-        Html Link(string label) => isReadOnly ? Html.Empty : ClusterActions.Link(label, $"stacks/{Uri.EscapeDataString(stack)}");
+        Html Link(string label) => isReadOnly ? Html.Empty : ClusterActions.Link(label, PathOf(stack));
     }
 }

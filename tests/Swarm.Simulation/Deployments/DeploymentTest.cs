@@ -39,6 +39,9 @@ public abstract class DeploymentTest : AlertTest
     private protected static DeploymentStep StepOf(Deployment deployment, string name) =>
         deployment.Steps.Single(step => step.Name == name);
 
+    private protected static void AssertRefused(string reason, Action request) =>
+        Assert.Contains(reason, Assert.Throws<ControlException>(request).Message, StringComparison.Ordinal);
+
     private protected void AssertImages(string web, string worker)
     {
         Assert.Equal([web], ImagesOf(Shop.Web));

@@ -1,5 +1,5 @@
 using Swarm.Manager.Control;
-using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Model;
 using Swarm.Simulation.World;
 
@@ -108,6 +108,9 @@ public sealed class ExactnessTests : DeploymentTest
         );
         Assert.Equal(2, JobTasks.Count);
 
+        Assert.Equal(DeploymentOutcome.Completed, End(User.RollBackStack(Shop.Name, to: 1)).Outcome);
+        Assert.Equal(2, JobTasks.Count);
+
         User.Set(home, NodeAvailability.Drain);
         Assert.Equal(DeploymentOutcome.Completed, Release(new Shop(3)).Outcome);
     }
@@ -136,30 +139,63 @@ public sealed class ExactnessTests : DeploymentTest
     }
 
     [Fact]
-    public void Rejected_digest_returns_only_on_request()
+    public void Service_that_only_lacks_a_replica_is_no_excuse()
     {
-        Release(Pinned(web: Built("image", 2), worker: "image:1"));
-        End(User.RollBackStack(Shop.Name));
-        AssertRefused("--allow-rejected", () => User.Deploy(Pinned(web: Built("image", 2), worker: "image:1")));
-        AssertRefused("service shop_worker would get", () => User.Deploy(Pinned(web: "image:1", worker: Built("other", 2))));
+        Release(new StackRelease(Shop.Name, [Crowded("image:1")]));
+        Run(60);
+        Release(UndoingItself([Crowded(SimulatedImages.Crashing)]));
+        Assert.Equal(DeploymentKind.Rollback, History[^1].Kind);
 
-        Release(Pinned(web: Built("image", 2), worker: "image:1") with { AllowsRejected = true });
-        Release(Pinned(web: Built("image", 3), worker: "image:1"));
-        Assert.Equal(DeploymentOutcome.Completed, Release(Pinned(web: Built("image", 2), worker: "image:1")).Outcome);
+        ServiceSpec Crowded(string image)
+        {
+            var spec = Shop.Spec(Uploads, image, dependency: null) with { Replicas = (ulong)World.Machines.Count + 1 };
+            return spec with { Task = spec.Task with { Placement = new() { MaxReplicasPerNode = 1 } } };
+        }
     }
 
-    [Theory]
-    [InlineData(FailureAction.Rollback)]
-    [InlineData(FailureAction.Pause)]
-    public void Image_that_only_went_back_with_another_is_not_rejected(FailureAction onFailure)
+    [Fact]
+    public void Failure_that_has_undone_itself_is_alerted_until_the_next_deployment()
     {
-        var bad = Pinned(web: Built(SimulatedImages.Unhealthy, 2), worker: Built("image", 4), onFailure);
-        Release(bad with { RollsBackOnFailure = true });
-        End(History[^1]);
-        AssertImages("image:1", "image:1");
+        Release(UndoingItself(new Shop(2) { JobImage = SimulatedImages.FailingJob, Retries = RestartCondition.None }.Specs));
+        Run(60);
+        AssertMessages("1 failing.*deployment 2 of stack shop has failed");
+        Assert.Null(Begin(new Shop(1)));
+        Run(60);
+        AssertMessages("1 failing", "1 resolved");
+    }
 
-        AssertRefused("service shop_web would get", () => User.Deploy(bad));
-        Assert.Equal(DeploymentOutcome.Completed, Release(Pinned(Built("image", 3), Built("image", 4), onFailure)).Outcome);
+    [Fact]
+    public void Deployment_of_other_services_does_not_answer_a_failure()
+    {
+        var failed = Release(new Shop(2) { JobImage = SimulatedImages.FailingJob, Retries = RestartCondition.None });
+        Assert.Null(User.Deploy(new(Shop.Name, [new Shop(1).Specs[0]])));
+        Release(new StackRelease(Shop.Name, [new Shop(1) { DatabaseImage = "database:2" }.Specs[0]]));
+        Assert.Equal(failed.Number, Assert.Single(DeploymentTrouble.Of(World.Store.View)).Number);
+        Release(new Shop(3));
+        Assert.Empty(DeploymentTrouble.Of(World.Store.View));
+    }
+
+    [Fact]
+    public void Takeover_says_that_it_has_prevented_a_rollback()
+    {
+        var specs = new Shop(2) { WebImage = SimulatedImages.Slow }.Specs;
+        specs[^1] = Operator.WithImage(specs[^1], SimulatedImages.Broken);
+        var begun = User.Deploy(UndoingItself(specs))!;
+        World.Run(TimeSpan.FromMinutes(1), () => Now(begun).FailedAt is not null);
+        Begin(new Shop(3));
+        Assert.EndsWith("not undone, because deployment 3 has taken over", Now(begun).Cause, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Each_silence_of_a_node_is_granted_the_whole_time()
+    {
+        var begun = Begin(new Shop(2) { JobImage = SimulatedImages.EndlessJob });
+        Run(5);
+        var home = World.Machines.Single(machine => machine.Id == JobTasks[^1].NodeId);
+        Interrupt(Outage.Cut, 10, home);
+        Run(40);
+        Interrupt(Outage.Cut, 10, home);
+        Assert.Null(Now(begun).FailedAt);
     }
 
     [Fact]
@@ -182,11 +218,6 @@ public sealed class ExactnessTests : DeploymentTest
         Assert.Null(User.Service("shop_part0"));
     }
 
-    private static void AssertRefused(string reason, Action request) =>
-        Assert.Contains(reason, Assert.Throws<ControlException>(request).Message, StringComparison.Ordinal);
-
-    private static string Built(string name, int build) => $"{name}:latest@sha256:{build:D64}";
-
     private static StackRelease UndoingItself(List<ServiceSpec> specs) => new(Shop.Name, specs) { RollsBackOnFailure = true };
 
     private static ServiceSpec ScheduledJob(string image) =>
@@ -195,12 +226,6 @@ public sealed class ExactnessTests : DeploymentTest
             Mode = ServiceMode.ReplicatedJob,
             TotalCompletions = 1,
         };
-
-    private static StackRelease Pinned(string web, string worker, FailureAction onFailure = FailureAction.Rollback)
-    {
-        var specs = new Shop(1) { OnFailure = onFailure }.Specs;
-        return new(Shop.Name, [.. specs[..2], Operator.WithImage(specs[2], web), Operator.WithImage(specs[3], worker)]);
-    }
 
     private static StackRelease Many(string image, Func<int, List<string>> variablesOf)
     {

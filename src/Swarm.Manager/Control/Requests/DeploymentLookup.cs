@@ -20,6 +20,31 @@ public static class DeploymentLookup
     public static Deployment? RollbackIn(this Deployment deployment, List<Deployment> history) =>
         history.Find(next => next.Supersedes == deployment.Number && next.Undoes.SequenceEqual([deployment.Number]));
 
+    internal static bool HasUndoneItself(this Deployment deployment, List<Deployment> history) =>
+        deployment is { RollsBackOnFailure: true, FailedAt: not null } && deployment.RollbackIn(history) is not null;
+
+    /// <summary>Returns the latest failed deployment of a stack, unless a user has answered it by a rollback or another deployment.</summary>
+    internal static Deployment? OpenFailureOf(this StoreView view, string stack)
+    {
+        // A first deployment keeps trying, so its services speak for themselves.
+        var history = view.DeploymentsOf(stack);
+        if (history.FindLast(one => one.FailedAt is not null) is not { IsFirst: false, IsAnswered: false } failed)
+        {
+            return null;
+        }
+
+        var byUsers = history.Where(one => one.Number > failed.Number).Skip(failed.HasUndoneItself(history) ? 1 : 0);
+        return byUsers.Any(Answers) ? null : failed;
+
+        bool Answers(Deployment later) => later.Kind == DeploymentKind.Rollback || view.Covers(later.Steps, failed);
+    }
+
+    /// <summary>Returns whether steps concern each service that has made a deployment fail. Those of named services may not.</summary>
+    internal static bool Covers(this StoreView view, IEnumerable<DeploymentStep> steps, Deployment failed) =>
+        failed
+            .Steps.Where(step => step.IsCulprit && view.Services.Find(step.ServiceId) is { PendingDelete: false })
+            .All(culprit => steps.Any(step => step.Name == culprit.Name));
+
     internal static IEnumerable<Deployment> RunningDeployments(this StoreView view) => view.Deployments.In(Running);
 
     internal static Deployment? RunningDeploymentOf(this StoreView view, string stack) =>

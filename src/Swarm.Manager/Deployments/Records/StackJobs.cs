@@ -6,7 +6,7 @@ using Swarm.Store;
 
 namespace Swarm.Manager.Deployments.Records;
 
-/// <summary>The jobs that deployments run. One with a schedule is treated like any other service.</summary>
+/// <summary>The jobs that deployments run. One with a schedule only gets its spec from them.</summary>
 internal static class StackJobs
 {
     internal static bool IsJob(ServiceSpec spec) => spec.Mode.IsJob() && !CronSettings.IsScheduled(spec);
@@ -44,7 +44,7 @@ internal static class StackJobs
         var services = view.ServicesOfStack(deployment.Stack).Where(service => service is { PendingDelete: false, Run: null }).ToList();
         var specs = services.Select(service => service.Spec).Concat(deployment.Steps.Select(step => step.Staged).OfType<ServiceSpec>());
         var names = AwaitedBy(specs, name => view.Services.FindByName(name)?.Spec);
-        names.UnionWith(deployment.Steps.Where(step => step.Action >= StepAction.Apply).Select(step => step.Name));
+        names.UnionWith(deployment.Steps.Where(step => step.IsChange).Select(step => step.Name));
         return services.Where(job => IsJob(job.Spec) && names.Contains(job.UniqueName!));
     }
 

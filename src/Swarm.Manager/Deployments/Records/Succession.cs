@@ -29,13 +29,11 @@ internal static class Succession
         if (last is not null)
         {
             // Writing it also proves that it is still the last one.
-            transaction.Update(
-                running is null ? last : Ended(last, DeploymentOutcome.Superseded, $"deployment {number} has taken over", view.Now)
-            );
+            transaction.Update(running is null ? last : TakenOver(running, next, view.Now));
         }
 
         // Failures must not displace the release that is in service.
-        var inService = history.FindLast(one => one.Outcome == DeploymentOutcome.Completed);
+        var inService = history.FindLast(one => one is { Outcome: DeploymentOutcome.Completed, Kind: not DeploymentKind.Rollback });
         foreach (var old in history.Where(one => one != inService && one != last).Take(history.Count + 1 - MaxKept))
         {
             transaction.Delete(old);
@@ -85,25 +83,39 @@ internal static class Succession
         return large;
     }
 
-    /// <summary>A deployment that has failed keeps that outcome, whatever ends it. Its staged specs are never applied.</summary>
+    /// <summary>Ends a deployment from outside. One that has failed keeps that outcome.</summary>
+    internal static Deployment Interrupted(Deployment deployment, string cause, DateTimeOffset now) =>
+        deployment.FailedAt is null
+            ? Ended(deployment, DeploymentOutcome.Superseded, cause, now)
+            : Ended(deployment, DeploymentOutcome.Failed, deployment.Cause, now);
+
+    /// <summary>Returns the cause of a failed deployment that does not get the rollback which its user has asked for.</summary>
+    internal static string NotUndone(Deployment failed, string obstacle) =>
+        $"{failed.Cause}; the deployment was not undone, because {obstacle}";
+
+    /// <summary>Its staged specs are never applied.</summary>
     internal static Deployment Ended(Deployment deployment, DeploymentOutcome outcome, string cause, DateTimeOffset now) =>
         deployment with
         {
-            Outcome = deployment.FailedAt is null ? outcome : DeploymentOutcome.Failed,
-            Cause = deployment.FailedAt is null ? cause : deployment.Cause,
+            Outcome = outcome,
+            Cause = cause,
             EndedAt = now,
             Steps = [.. deployment.Steps.Select(step => step with { Staged = null })],
         };
+
+    private static Deployment TakenOver(Deployment running, Deployment next, DateTimeOffset now)
+    {
+        var takeover = $"deployment {next.Number} has taken over";
+        var losesRollback = running is { RollsBackOnFailure: true, FailedAt: not null } && !next.Undoes.Contains(running.Number);
+        return Interrupted(losesRollback ? running with { Cause = NotUndone(running, takeover) } : running, takeover, now);
+    }
 
     /// <summary>Returns the unfinished jobs that the next deployment runs anew, or that nobody would watch any more.</summary>
     private static IEnumerable<Service> GivenUp(StoreView view, Deployment? last, Deployment next)
     {
         var begun = last is { Outcome: DeploymentOutcome.Running } ? last.Steps.Where(step => step.State == StepState.Running) : [];
         var watched = next.Steps.Where(step => step.Action == StepAction.Watch).Select(step => step.ServiceId);
-        return from step in next
-                .Steps.Where(step => step.Action >= StepAction.Apply)
-                .Concat(begun)
-                .ExceptBy(watched, step => step.ServiceId)
+        return from step in next.Steps.Where(step => step.IsChange).Concat(begun).ExceptBy(watched, step => step.ServiceId)
             let job = view.Services.Find(step.ServiceId)
             where job is { PendingDelete: false, Job.IsHeld: false } && StackJobs.IsJob(job.Spec)
             where DependencyGate.Unmet(view, new(step.Name, DependencyCondition.Completed, IsOptional: false)) is not null

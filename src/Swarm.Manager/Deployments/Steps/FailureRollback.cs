@@ -11,8 +11,8 @@ internal sealed record FailureRollback(Deployment? Rollback, string Obstacle)
     internal static FailureRollback Of(Draft draft)
     {
         var failed = draft.Deployment;
-        var culprits = failed.Steps.Where(step => step is { State: StepState.Failed or StepState.RolledBack, HasFollowed: false });
-        if (culprits.All(step => step.IsExcused))
+        var culprits = failed.Steps.Where(step => step.IsCulprit).ToList();
+        if (culprits.Count > 0 && culprits.TrueForAll(step => step.IsExcused))
         {
             return new(null, "the failure is due to a service that was already down");
         }

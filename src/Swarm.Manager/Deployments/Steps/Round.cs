@@ -11,7 +11,7 @@ internal static class Round
     {
         if (draft.View.HasLostItsStack(draft.Deployment))
         {
-            return Ended(draft, DeploymentOutcome.Superseded, "the stack was removed");
+            return draft with { Deployment = Succession.Interrupted(draft.Deployment, "the stack was removed", draft.Now) };
         }
 
         draft = TakeAll(draft, draft.Steps.Where(step => step.IsUnderWay()), StepEvents.Of);
@@ -61,7 +61,7 @@ internal static class Round
         }
 
         draft = due.Aggregate(draft, Change);
-        return TakeAll(draft, waiting.Where(step => step.Action >= StepAction.Remove), (current, _) => TurnEvents.OfRemovals(current));
+        return TakeAll(draft, waiting.Where(step => step.IsRemoval), (current, _) => TurnEvents.OfRemovals(current));
     }
 
     private static Draft Change(Draft draft, DeploymentStep step)
@@ -86,21 +86,20 @@ internal static class Round
         // Nothing is pruned once a step is superseded, because that step may have been the successor of the pruned service.
         var lost = draft.Steps.FirstOrDefault(step => step.State == StepState.Superseded);
         var waiting = draft.Steps.Where(step => step.State == StepState.Waiting);
-        var mayBeginMore = !draft.HasFailed && waiting.Any(step => lost is null || step.Action < StepAction.Remove);
+        var mayBeginMore = !draft.HasFailed && waiting.Any(step => lost is null || !step.IsRemoval);
         var isAtWork = !draft.Writes.IsEmpty || draft.Steps.Any(step => step.IsUnderWay());
         if (mayBeginMore || isAtWork)
         {
             return draft;
         }
 
-        if (draft.HasFailed && draft.Deployment.RollsBackOnFailure)
+        return draft switch
         {
-            return RollBack(draft);
-        }
-
-        return lost is null
-            ? Ended(draft, DeploymentOutcome.Completed, "")
-            : Ended(draft, DeploymentOutcome.Superseded, $"service {lost.Name}: {lost.Text}");
+            { HasFailed: true, Deployment.RollsBackOnFailure: true } => RollBack(draft),
+            { HasFailed: true } => Ended(draft, DeploymentOutcome.Failed, draft.Deployment.Cause),
+            _ when lost is not null => Ended(draft, DeploymentOutcome.Superseded, $"service {lost.Name}: {lost.Text}"),
+            _ => Ended(draft, DeploymentOutcome.Completed, ""),
+        };
     }
 
     /// <summary>The rollback begins in the transaction that ends the deployment, so no other command can come between them.</summary>
@@ -113,13 +112,12 @@ internal static class Round
         }
 
         var (rollback, obstacle) = FailureRollback.Of(draft);
-        if (rollback is not null)
-        {
-            return draft with { Successor = rollback };
-        }
-
-        var cause = $"{draft.Deployment.Cause}; the deployment was not undone, because {obstacle}";
-        return Ended(draft with { Deployment = draft.Deployment with { Cause = cause } }, DeploymentOutcome.Failed, cause);
+        return rollback is null
+            ? Ended(draft, DeploymentOutcome.Failed, Succession.NotUndone(draft.Deployment, obstacle))
+            : draft with
+            {
+                Successor = rollback,
+            };
     }
 
     private static Draft Ended(Draft draft, DeploymentOutcome outcome, string cause) =>
@@ -144,7 +142,9 @@ internal static class Round
             Text = seen.Text,
             IsBlocked = seen.Event is StepEvent.Blocked or StepEvent.Stranded,
             IsExcused = step.IsExcused || seen.Excuses,
-            HasFollowed = step.HasFollowed || transition.Effect is StepEffect.RollBackService or StepEffect.RestoreSpec,
+            HasFollowed =
+                step.HasFollowed
+                || seen.Event is StepEvent.Follows or StepEvent.FollowsAtOnce or StepEvent.CannotFollow or StepEvent.CanariesOutlast,
             FailedTaskId = seen.FailedTaskId ?? step.FailedTaskId,
         };
         var after = StepEffects.Apply(draft.With(next), next, transition);

@@ -26,7 +26,8 @@ internal static class StepChange
             after = after with { Job = NextRun(before?.Job, after.Job!, draft.Now) };
         }
 
-        // A revision whose job has never succeeded is no way back, not even for a new replica.
+        // After a first deployment whose migration failed, the service has a revision that never got past that job. No rollback and no
+        // new replica may start it, so the service counts as new.
         var from = before is null ? 0 : OriginOf(before, after);
         var leavesCurrent = before is { Job: null } && from == before.History.Current;
         if (leavesCurrent && DependencyGate.Reason(draft.View, before!) is not null)
@@ -64,7 +65,7 @@ internal static class StepChange
     /// <summary>A new iteration keeps an earlier run from counting for this release.</summary>
     private static JobStatus NextRun(JobStatus? before, JobStatus after, DateTimeOffset now)
     {
-        // A task of a stopped run may only now reach its node.
+        // Tasks of the earlier run may finish, unless --stop-jobs has stopped that run. One of them may only now reach its node.
         var wasStopped = before is { IsHeld: true, LetsTasksFinish: false };
         return after with
         {

@@ -40,7 +40,7 @@ internal static class StepEvents
     /// <summary>A deployment completes only if each service still has its release. Returns <c>null</c> if this one has.</summary>
     internal static Observation? OfDone(Draft draft, DeploymentStep step)
     {
-        if (draft.HasFailed || step.Action >= StepAction.Remove)
+        if (draft.HasFailed || step.IsRemoval)
         {
             return null;
         }
@@ -56,7 +56,10 @@ internal static class StepEvents
         return isOvertaken ? new(StepEvent.Overtaken, "another command has given it another release") : null;
     }
 
-    /// <summary>Returns whether the service rolls back from the step's release. The step of a stack's rollback goes to its release.</summary>
+    /// <summary>
+    /// Returns whether the service rolls back from the step's release, as from 3 to 2 after the step gave it 3. The step of a stack's
+    /// rollback from 3 to 2 gives it 2, so that rollback is its ordinary progress.
+    /// </summary>
     private static bool LeavesRelease(DeploymentStep step, Service service)
     {
         if (service.Update is not { Kind: UpdateKind.Rollback } rollback)
@@ -115,6 +118,7 @@ internal static class StepEvents
     /// <summary>A service that is unchanged, or was already down, must not keep the others from their release.</summary>
     private static bool MustFailLast(Draft draft, DeploymentStep step)
     {
+        // A job that has just finished still counts, because the steps that wait for it begin later in this round.
         var changes = draft.Stored.Steps.Where(other => other is { Action: StepAction.Apply, IsExcused: false });
         var areAtWork = changes.Any(other => other is { State: StepState.Running, IsBlocked: false });
         var awaitPromotion = changes.Any(other => other.State == StepState.Holding);

@@ -17,7 +17,7 @@ internal static class StepRemoval
             return null;
         }
 
-        var waiting = draft.Steps.Where(step => step is { Action: >= StepAction.Remove, State: StepState.Waiting });
+        var waiting = draft.Steps.Where(step => step is { IsRemoval: true, State: StepState.Waiting });
         var haveAllBegun = draft.Steps.All(step => step.Staged is null);
         if (haveAllBegun)
         {

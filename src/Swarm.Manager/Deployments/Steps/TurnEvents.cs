@@ -2,11 +2,9 @@ using Swarm.Manager.Control;
 using Swarm.Manager.Deployments.Records;
 using Swarm.Manager.Features.Dependencies;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Operations.Checkups;
 using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
 using Swarm.Model.Convergence;
-using Swarm.Rpc.Work;
 
 namespace Swarm.Manager.Deployments.Steps;
 
@@ -17,7 +15,11 @@ internal static class TurnEvents
     internal static Service? EarlierJob(Draft draft)
     {
         var hasBegun = draft.Steps.Any(step => step is { Action: not StepAction.None, State: not StepState.Waiting });
-        return hasBegun ? null : StackJobs.InTheWayOf(draft.View, draft.Deployment).FirstOrDefault();
+        var jobs = hasBegun ? [] : StackJobs.InTheWayOf(draft.View, draft.Deployment);
+
+        // A rollback runs no job, and is needed most while a node is down.
+        var isRollback = draft.Deployment.Kind == DeploymentKind.Rollback;
+        return jobs.FirstOrDefault(job => !isRollback || JobTasks.WaitOf(draft.View, job) is null);
     }
 
     /// <summary>A running job has no deadline. One on a node that is down may never report its end.</summary>
@@ -30,6 +32,7 @@ internal static class TurnEvents
             return new(StepEvent.Blocked, isStopping ? $"{waits} to stop" : $"{waits} to end; --stop-jobs would stop it");
         }
 
+        // The first step that gives up fails the deployment, so the others need not repeat the reason.
         var (clock, problem) = Count(draft, step, job.Spec, new(0, 1) { Problem = silence.Text });
         return problem is null || draft.HasFailed
             ? new(StepEvent.Blocked, $"{waits}: {silence.Cause}") { Clock = clock }
@@ -55,18 +58,13 @@ internal static class TurnEvents
         return null;
     }
 
-    /// <summary>The turn of a step has come. It notes whether its service is down already, as `swarm doctor` would say.</summary>
-    internal static Observation Due(Draft draft, DeploymentStep step)
-    {
-        var happened = step switch
+    internal static Observation Due(Draft draft, DeploymentStep step) =>
+        step switch
         {
-            { Action: StepAction.Watch } => StepEvent.WatchDue,
-            _ when draft.Deployment.Kind == DeploymentKind.Rollback && step.Staged!.Mode.IsJob() => StepEvent.JobReturnDue,
-            _ => StepEvent.ChangeDue,
+            { Action: StepAction.Watch } => new(StepEvent.WatchDue),
+            _ when draft.Deployment.Kind == DeploymentKind.Rollback && step.Staged!.Mode.IsJob() => new(StepEvent.JobReturnDue),
+            _ => new(StepEvent.ChangeDue),
         };
-        var trouble = draft.ServiceOf(step) is { } service ? ServiceTrouble.Of(draft.View, service, draft.Now) : null;
-        return new(happened) { Excuses = trouble is { Level: FindingLevel.Failure } };
-    }
 
     /// <summary>The cluster has refused the spec of a step whose turn had come.</summary>
     internal static Observation Refused(Draft draft, DeploymentStep step, string reason)
@@ -79,14 +77,15 @@ internal static class TurnEvents
         }
 
         var (clock, problem) = Count(draft, step, step.Staged!, new(0, 1) { Problem = reason, IsFinal = true });
-        return problem is null
-            ? blocked with
-            {
-                Clock = clock,
-            }
-            : new(StepEvent.BlockedTooLong, $"did not begin{UpdateFailure.Detail(problem)}");
+        if (problem is null)
+        {
+            return blocked with { Clock = clock };
+        }
+
+        return new(StepEvent.BlockedTooLong, $"did not begin{UpdateFailure.Detail(problem)}");
     }
 
+    /// <summary>Only a step that waits has a staged spec.</summary>
     internal static Observation OfRemovals(Draft draft) =>
         draft.Steps.Any(step => step.Staged is not null)
             ? new(StepEvent.Blocked, "waiting for the other services to begin")
@@ -97,20 +96,20 @@ internal static class TurnEvents
     {
         var blocked = new Observation(StepEvent.Blocked, reason);
         var other = draft.StepOf(dependency.Service);
-        var isWorkedOn = other is { Action: < StepAction.Remove } && (other.State == StepState.Waiting || other.IsUnderWay());
+        var isWorkedOn = other is { IsRemoval: false } && (other.State == StepState.Waiting || other.IsUnderWay());
         if (isWorkedOn)
         {
             return blocked;
         }
 
-        var wasDown = other is not { HasBegun: true, IsExcused: false };
         var (clock, problem) = Count(draft, step, spec, ProgressOf(draft, dependency));
-        return problem is null
-            ? blocked with
-            {
-                Clock = clock,
-            }
-            : new(StepEvent.BlockedTooLong, $"did not begin: {reason}{UpdateFailure.Detail(problem)}") { Excuses = wasDown };
+        if (problem is null)
+        {
+            return blocked with { Clock = clock };
+        }
+
+        var isNotOurDoing = other is null || other.IsExcused;
+        return new(StepEvent.BlockedTooLong, $"did not begin: {reason}{UpdateFailure.Detail(problem)}") { Excuses = isNotOurDoing };
     }
 
     /// <summary>A dependency that is missing, or unmet although it has converged, is a problem that needs no further words.</summary>
@@ -166,8 +165,8 @@ internal static class TurnEvents
     private static string? Unmet(Draft draft, ServiceDependency dependency) =>
         draft.StepOf(dependency.Service) switch
         {
-            { Action: >= StepAction.Remove } when dependency.IsOptional => null,
-            { Action: StepAction.Apply, State: StepState.Waiting } => DependencyGate.TextOf(dependency),
+            { IsRemoval: true } when dependency.IsOptional => null,
+            { Action: StepAction.Apply, HasBegun: false, State: not StepState.Superseded } => DependencyGate.TextOf(dependency),
             { } other when other.IsUnderWay() && dependency.Condition != DependencyCondition.Started => DependencyGate.TextOf(dependency),
             _ => DependencyGate.Unmet(draft.View, dependency),
         };

@@ -18,6 +18,7 @@ internal static class WindDownEvents
             return null;
         }
 
+        // A step has no revision before it has begun, and a new service has none to return to.
         var isUnfinishedJob = step is { IsJob: true, State: StepState.Running or StepState.Failed, To: > 0 };
         if (isUnfinishedJob && service.Job is { IsHeld: false })
         {
@@ -50,9 +51,9 @@ internal static class WindDownEvents
     }
 
     private static bool LeadsBack(DeploymentStep step) =>
-        step is { State: StepState.RollingBack or StepState.RolledBack, IsExcused: false };
+        step is { State: StepState.RollingBack or StepState.RolledBack, IsExcused: false, HasFollowed: false };
 
-    /// <summary>A job cannot ask to follow, and would otherwise run the rejected release at each scheduled time.</summary>
+    /// <summary>A job, with or without a schedule, cannot ask to follow. It would go on with the rejected release.</summary>
     private static bool FollowsRollbacks(DeploymentStep step, Service service)
     {
         var isInEffect = step is { Action: StepAction.Apply, State: StepState.Running or StepState.Holding or StepState.Done };

@@ -57,7 +57,7 @@ public static class AutomaticDeployment
             return new(TagOutcome.Waiting, check.Image, reason);
         }
 
-        return !isForced && ObstacleOf(view.DeploymentsOf(service.Stack()), service, check.Image, hasJobs) is { } obstacle
+        return !isForced && ObstacleOf(view, service, check.Image, hasJobs) is { } obstacle
             ? new(TagOutcome.Blocked, check.Image, obstacle)
             : check;
     }
@@ -83,8 +83,9 @@ public static class AutomaticDeployment
     }
 
     /// <summary>Nothing of a deployment that has failed or was undone may go live by itself: neither its image nor its job.</summary>
-    private static string? ObstacleOf(List<Deployment> history, Service service, string image, bool hasJobs)
+    private static string? ObstacleOf(StoreView view, Service service, string image, bool hasJobs)
     {
+        var history = view.DeploymentsOf(service.Stack());
         var tried = history.FindLast(one => one.Steps.Any(step => step.ServiceId == service.Id && step.ToImage == image));
         if (tried is { Outcome: DeploymentOutcome.Failed })
         {
@@ -96,9 +97,9 @@ public static class AutomaticDeployment
             return $"deployment {tried.Number} with the image of the tag was undone";
         }
 
-        var last = history.FindLast(one => one.Kind != DeploymentKind.Automatic);
-        return hasJobs && last is { Outcome: DeploymentOutcome.Failed, Kind: DeploymentKind.Release, IsFirst: false, IsAnswered: false }
-            ? $"deployment {last.Number} has failed: deploy the stack again, or roll it back"
+        var open = hasJobs ? view.OpenFailureOf(service.Stack()) : null;
+        return open is { Outcome: DeploymentOutcome.Failed, Kind: DeploymentKind.Release } && !open.HasUndoneItself(history)
+            ? $"deployment {open.Number} has failed: deploy the stack again, or roll it back"
             : null;
     }
 

@@ -12,7 +12,7 @@ internal static class DeploymentFailures
 
     internal static IEnumerable<Failure> Of(StoreView view) =>
         from failed in DeploymentTrouble.Of(view)
-        let finding = DeploymentTrouble.FindingOf(failed)
+        let finding = DeploymentTrouble.FindingOf(view, failed)
         select new Failure(new(Topic, $"{failed.Stack} {failed.Number}"), finding.Text, finding.Advice, Urgency.Immediate)
         {
             Since = failed.FailedAt,

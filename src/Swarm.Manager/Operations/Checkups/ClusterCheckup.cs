@@ -72,7 +72,7 @@ public sealed class ClusterCheckup(IObjectStore store, INodeWorkClient client, T
             .Services.Where(service => !service.PendingDelete)
             .OrderBy(service => service.UniqueName, StringComparer.Ordinal)
             .SelectMany(service => ServiceTrouble.AllOf(now, service, now.Now).Concat(sightings.Of(service)))
-            .Concat(DeploymentTrouble.Of(now).Select(DeploymentTrouble.FindingOf));
+            .Concat(DeploymentTrouble.Of(now).Select(failed => DeploymentTrouble.FindingOf(now, failed)));
         var isAlone = answered.Count == 1 && answers.Length > 2 && !answers.Any(answer => answer.IsLocked);
         var paths = new NodePaths(answered.ConvertAll(answer => (answer.Node, answer.Response!)), peers, ProbedPortOf(view));
         var ofPaths = paths.Judge();

@@ -5,7 +5,7 @@ using Swarm.Store;
 
 namespace Swarm.Manager.Operations.Checkups;
 
-/// <summary>Finds the stacks whose last deployment has failed. A first one keeps trying, so its services speak for themselves.</summary>
+/// <summary>Finds the failed deployments that no user has answered.</summary>
 internal static class DeploymentTrouble
 {
     internal const string Topic = "deployment";
@@ -15,13 +15,22 @@ internal static class DeploymentTrouble
     );
 
     internal static IEnumerable<Deployment> Of(StoreView view) =>
-        view.Deployments.In(Failed).Where(one => view.DeploymentsOf(one.Stack)[^1].Id == one.Id);
+        view.Deployments.In(Failed).Where(one => view.OpenFailureOf(one.Stack)?.Id == one.Id);
 
     /// <summary>It is a warning, because the earlier release keeps running.</summary>
-    internal static Finding FindingOf(Deployment failed) =>
-        Finding.Warning(
+    internal static Finding FindingOf(StoreView view, Deployment failed)
+    {
+        var (stack, number) = (failed.Stack, failed.Number);
+        var remedy = failed switch
+        {
+            _ when failed.HasUndoneItself(view.DeploymentsOf(stack)) => "it was rolled back, so deploy a repair or the earlier files",
+            { Undoes: [var oldest, ..] } => $"deploy, or try it again: swarm stack rollback --to {oldest - 1} {stack} {number}",
+            _ => $"deploy again, or undo it: swarm stack rollback {stack} {number}",
+        };
+        return Finding.Warning(
             Topic,
-            $"deployment {failed.Number} of stack {failed.Stack} has failed: {failed.Cause}",
-            $"swarm stack history {failed.Stack} {failed.Number} shows why; deploy again, or undo it: swarm stack rollback {failed.Stack}"
+            $"deployment {number} of stack {stack} has failed: {failed.Cause}",
+            $"swarm stack history {stack} {number} shows why; {remedy}"
         );
+    }
 }
