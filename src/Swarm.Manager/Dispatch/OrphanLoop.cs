@@ -6,7 +6,8 @@ namespace Swarm.Manager.Dispatch;
 
 /// <summary>
 /// Marks the tasks of nodes that were removed or are Down for too long as orphaned, because their outcome will never be
-/// reported. A job keeps waiting for its tasks, because a node that returns would stop an orphan halfway.
+/// reported. A job keeps waiting for its tasks, because a node that returns would stop an orphan halfway. When an operator gives up
+/// the node, they are orphaned at once, so that the wait does not begin again when the drain ends.
 /// </summary>
 internal sealed class OrphanLoop : ControlLoop
 {
@@ -45,6 +46,7 @@ internal sealed class OrphanLoop : ControlLoop
 
     protected override void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now)
     {
+        var isOverdue = true;
         if (view.Nodes.Find(key) is { } node)
         {
             if (node.Status.State != NodeState.Down)
@@ -56,12 +58,12 @@ internal sealed class OrphanLoop : ControlLoop
             if (left > TimeSpan.Zero)
             {
                 MarkIn(key, left);
-                return;
+                isOverdue = false;
             }
         }
 
         var unfinished = view.TasksOnNode(key).Where(task => task.Status.State is >= TaskState.Assigned and <= TaskState.Running);
-        foreach (var task in unfinished.Where(task => !JobTasks.MayBeRunning(view, task)))
+        foreach (var task in unfinished.Where(task => isOverdue ? !JobTasks.MayBeRunning(view, task) : JobTasks.IsGivenUp(view, task)))
         {
             batch.Update(
                 task with

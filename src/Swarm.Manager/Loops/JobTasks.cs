@@ -9,20 +9,12 @@ namespace Swarm.Manager.Loops;
 /// </summary>
 internal static class JobTasks
 {
-    /// <summary>
-    /// The state that was last reported proves nothing, because a node may have started the task since. A job that is removed, or that is
-    /// a single command, gets no further task, so nothing waits for its tasks.
-    /// </summary>
-    internal static bool MayBeRunning(StoreView view, SwarmTask task)
-    {
-        var isOnNode = task.Status.State >= TaskState.Assigned && !task.Status.State.IsTerminal();
-        var wasNeverReleased = task is { DesiredState: TaskState.Ready } or { DesiredState: TaskState.Remove, IsWithdrawn: true };
-        return isOnNode
-            && !wasNeverReleased
-            && view.Services.Find(task.ServiceId) is { Job: not null, Run: null, PendingDelete: false }
-            && view.Nodes.Find(task.NodeId) is { } node
-            && !IsGivenUp(node);
-    }
+    internal static bool MayBeRunning(StoreView view, SwarmTask task) =>
+        IsUnaccountedFor(view, task) && view.Nodes.Find(task.NodeId) is { } node && !IsGivenUp(node);
+
+    /// <summary>Returns whether a drain has ended the wait for the task. It is then orphaned, so that this outlasts the drain.</summary>
+    internal static bool IsGivenUp(StoreView view, SwarmTask task) =>
+        view.Nodes.Find(task.NodeId) is { } node && IsGivenUp(node) && IsUnaccountedFor(view, task);
 
     /// <summary>Returns whether the task may still be running on a node that is down.</summary>
     internal static bool IsAwaited(StoreView view, SwarmTask task) =>
@@ -37,11 +29,24 @@ internal static class JobTasks
         }
 
         var node = view.Nodes.Find(awaited.NodeId)!;
-        var remedy = node.Spec.Availability == NodeAvailability.Drain ? "remove" : "drain or remove";
+        var isDrained = node.Spec.Availability == NodeAvailability.Drain;
+        var remedy = isDrained ? "set it to active and drain it again, or remove it," : "drain or remove it";
         return new(
             $"a task may still be running on node {node.Description.Hostname}, which is down",
-            $"bring the node back, or {remedy} it when you are sure that the task has stopped"
+            $"bring the node back, or {remedy} when you are sure that the task has stopped"
         );
+    }
+
+    /// <summary>
+    /// The state that was last reported proves nothing, because a node may have started the task since. A job that is removed, or that is
+    /// a single command, gets no further task, so nothing waits for its tasks.
+    /// </summary>
+    private static bool IsUnaccountedFor(StoreView view, SwarmTask task)
+    {
+        var isOnNode = task.Status.State >= TaskState.Assigned && !task.Status.State.IsTerminal();
+        return isOnNode
+            && !NeverReleased.Is(task)
+            && view.Services.Find(task.ServiceId) is { Job: not null, Run: null, PendingDelete: false };
     }
 
     /// <summary>Whoever drained a node while it still responded has let its jobs finish, and knew nothing of its silence.</summary>

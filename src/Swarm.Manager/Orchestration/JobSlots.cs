@@ -1,5 +1,4 @@
 using Swarm.Manager.Loops;
-using Swarm.Manager.Orchestration.Restart;
 using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
@@ -8,7 +7,7 @@ namespace Swarm.Manager.Orchestration;
 /// <summary>
 /// Common rules of both kinds of jobs: each slot runs to completion once. Completed slots are recorded in the store, so
 /// that a new leader does not run them again. No task starts while one that it follows may be running
-/// (<see cref="JobTasks"/>). If a task completes on a node that was given up, it counts, and its replacement is stopped.
+/// (<see cref="JobTasks"/>). A task on a node that was given up is orphaned, and its outcome no longer counts.
 /// </summary>
 internal static class JobSlots
 {
@@ -110,8 +109,7 @@ internal static class JobSlots
     private static bool IsExhausted(ServicePass pass, Slot slot, List<SwarmTask> current) =>
         current.TrueForAll(task => task.Status.State >= TaskState.Assigned)
         && current.TrueForAll(task => task.DesiredState > TaskState.Running || pass.IsStopped(task))
-        && NodeHealth.EndedByItself(current[^1])
-        && !RestartRules.Allows(pass.PolicyOf(current[^1]), current[^1], slot.Tasks);
+        && !pass.MayRestart(slot, current[^1]);
 
     private static bool MayFinish(ServicePass pass, SwarmTask task) =>
         pass.Service is { Cron: null, Job.LetsTasksFinish: true } && task.DesiredState == TaskState.Running && !pass.IsStopped(task);

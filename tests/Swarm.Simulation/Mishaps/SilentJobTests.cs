@@ -1,3 +1,5 @@
+using Swarm.Manager.Loops;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Model;
 using Swarm.Simulation.World;
 
@@ -76,6 +78,71 @@ public sealed class SilentJobTests : MishapTest
         Interrupt(Outage.Cut, 15, home);
         Assert.Equal([TaskState.Complete], States);
         Assert.Equal(1, Starts);
+    }
+
+    [Fact]
+    public void A_second_drain_ends_the_wait_as_the_remedy_says()
+    {
+        var home = Start(Job);
+        User.Set(home, NodeAvailability.Drain);
+        Run(1);
+        Begin(Outage.Power, home);
+        Run(10);
+        Assert.Contains("drain it again", JobTasks.WaitOf(World.Store.View, Service)!.Remedy, StringComparison.Ordinal);
+        User.Set(home, NodeAvailability.Active);
+        User.Set(home, NodeAvailability.Drain);
+        Run(60);
+        Assert.Contains(TaskState.Complete, States);
+    }
+
+    [Theory]
+    [InlineData(NodeAvailability.Active)]
+    [InlineData(NodeAvailability.Pause)]
+    public void A_task_stays_given_up_when_the_drain_ends(NodeAvailability availability)
+    {
+        var home = Start(Job);
+        Begin(Outage.Power, home);
+        Run(10);
+        User.Set(home, NodeAvailability.Drain);
+        Run(60);
+        User.Set(home, availability);
+        Run(1);
+        Assert.Null(JobTasks.WaitOf(World.Store.View, Service));
+        Assert.Equal([TaskState.Complete, TaskState.Orphaned], States.Order());
+    }
+
+    [Fact]
+    public void No_warning_promises_to_replace_an_awaited_task()
+    {
+        Begin(Outage.Power, Start(Job));
+        Run(10);
+        Assert.NotNull(JobTasks.WaitOf(World.Store.View, Service));
+        Assert.Empty(KeptTasks.Conditions(World.Store.View));
+    }
+
+    [Fact]
+    public void A_queued_run_starts_as_soon_as_the_node_is_given_up()
+    {
+        var queues = Operator.WithLabel(Operator.WithLabel(Job, "swarm.cron", "* * * * *"), "swarm.cron.overlap", "queue");
+        var home = Start(Operator.WithLabel(queues, "swarm.cron.timeout", "50s"));
+        Begin(Outage.Power, home);
+        Run(70);
+        Assert.Contains(Service.Cron!.Runs, run => run.State == CronRunState.Queued);
+        User.Set(home, NodeAvailability.Drain);
+        Run(1);
+        Assert.Contains(Service.Cron!.Runs, run => run.State == CronRunState.Running);
+    }
+
+    [Theory]
+    [InlineData(2, CronRunState.Succeeded)]
+    [InlineData(3, CronRunState.Failed)]
+    public void A_rejection_does_not_use_up_the_attempt_of_a_scheduled_run(int rejecting, CronRunState expected)
+    {
+        Workers[..rejecting].ForEach(machine => machine.Executor.CannotPull = _ => true);
+        User.Create(Operator.WithLabel(Job, "swarm.cron", "*/5 * * * *"));
+        Assert.True(World.Run(TimeSpan.FromMinutes(10), () => Service.Cron?.Runs.Any(run => run.EndedAt is not null) == true));
+        Assert.Equal(expected, Service.Cron!.Runs[0].State);
+        Assert.True(expected == CronRunState.Succeeded || States.Count(state => state == TaskState.Rejected) > 1);
     }
 
     [Fact]

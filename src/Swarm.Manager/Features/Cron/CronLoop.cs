@@ -38,6 +38,14 @@ internal sealed class CronLoop(TimeProvider time) : ControlLoop
             {
                 Mark(service.Id);
             }
+            else if (change.Old is Node { Status.State: NodeState.Down } node)
+            {
+                // A queued run may have waited for this node.
+                foreach (var task in commit.View.TasksOnNode(node.Id).Where(task => task.JobIteration is not null))
+                {
+                    Mark(task.ServiceId);
+                }
+            }
         }
     }
 

@@ -92,7 +92,7 @@ public sealed class CronSettings
     /// Refuses a new schedule that restricts both day fields and does not say what that means. A stored one goes on matching both.
     /// </summary>
     /// <param name="current">The spec that is updated, or <c>null</c>.</param>
-    /// <exception cref="ControlException">400: the meaning is missing, or a node is too old for it.</exception>
+    /// <exception cref="ControlException">400: the meaning is missing, or a manager is too old for it.</exception>
     internal static void EnsureClearDays(StoreView view, ServiceSpec spec, ServiceSpec? current)
     {
         var (expression, days) = DaysOf(spec);
@@ -111,7 +111,8 @@ public sealed class CronSettings
         }
 
         // A leader of 1.4 would not follow a schedule with this label. This gate is deleted in 1.6.
-        if (days is not null && ClusterLevel.Of(view.Nodes).ObstacleTo(Release.V1_5) is { } obstacle)
+        var managers = view.Nodes.Where(node => node.Role == NodeRole.Manager || node.Spec.Role == NodeRole.Manager);
+        if (days is not null && ClusterLevel.Of(managers).ObstacleTo(Release.V1_5) is { } obstacle)
         {
             throw ControlException.Invalid($"{obstacle}, which does not know the label {DaysLabel}: upgrade or remove it first");
         }

@@ -37,7 +37,8 @@ internal static class KeptTasks
             .ToHashSet();
         if (node.Status.State == NodeState.Down)
         {
-            return tasks.TrueForAll(task => replaced.Contains(task.Id))
+            // No time ends the wait of a job, which has a condition of its own.
+            return tasks.TrueForAll(task => task.JobIteration is not null || replaced.Contains(task.Id))
                 ? null
                 : Condition.Warning(
                     Topic,

@@ -1,3 +1,4 @@
+using Swarm.Manager.Features.Cron;
 using Swarm.Manager.Loops;
 using Swarm.Model;
 
@@ -24,11 +25,17 @@ internal static class RestartRules
     /// Returns the policy for the tasks of a spec. A scheduled run gets one attempt unless the user asks for more. The condition "any"
     /// without a limit does not ask: clients fill it in as Docker's default, and compose files have it as `restart: always`.
     /// </summary>
-    internal static RestartPolicy PolicyOf(ServiceSpec spec)
+    internal static RestartPolicy PolicyOf(ServiceSpec spec) =>
+        ImpliesOneAttempt(spec) ? spec.Task.Restart with { Condition = RestartCondition.None } : spec.Task.Restart;
+
+    /// <summary>Returns whether a scheduled run still has its one attempt, because nodes rejected it before its command began.</summary>
+    /// <param name="slot">The tasks of the slot, oldest first.</param>
+    internal static bool KeepsItsAttempt(ServiceSpec spec, SwarmTask ended, IEnumerable<SwarmTask> slot)
     {
-        var isScheduledJob = spec.Mode.IsJob() && spec.Annotations.Labels.ContainsKey(CronLabel.Name);
-        var isDefault = spec.Task.Restart is { Condition: RestartCondition.Any, MaxAttempts: 0 };
-        return isScheduledJob && isDefault ? spec.Task.Restart with { Condition = RestartCondition.None } : spec.Task.Restart;
+        // The history may be too short to show all rejections.
+        var hasTriesLeft = ended.Restarts < MaxQuickAttempts;
+        var run = slot.Where(task => task.JobIteration == ended.JobIteration);
+        return ImpliesOneAttempt(spec) && hasTriesLeft && MayTryElsewhere(run, nextNodeId: null);
     }
 
     /// <summary>Returns whether the slot's last tasks were rejected by a few different nodes, so that another is worth a try.</summary>
@@ -79,6 +86,9 @@ internal static class RestartRules
         var inRow = policy.Window <= TimeSpan.Zero ? ended.Restarts + 1 : 0;
         return (ulong)Math.Max(ends, inRow) <= policy.MaxAttempts;
     }
+
+    private static bool ImpliesOneAttempt(ServiceSpec spec) =>
+        spec.Mode.IsJob() && CronSettings.IsScheduled(spec) && spec.Task.Restart is { Condition: RestartCondition.Any, MaxAttempts: 0 };
 
     private static bool InWindow(RestartPolicy policy, SwarmTask task, SwarmTask ended) =>
         policy.Window <= TimeSpan.Zero || EndOf(ended) - EndOf(task) < policy.Window;

@@ -70,7 +70,9 @@ internal class ServiceFacts(StoreView view, Service service, OvercommittedNodes 
         (slot.Live.Any(Serves), slot.Live.Max(RevisionState? (task) => Service.History.StateOf(task.Revision) ?? RevisionState.OnTrial));
 
     internal bool MayRestart(Slot slot, SwarmTask last) =>
-        !NodeHealth.EndedByItself(last) || RestartRules.Allows(PolicyOf(last), last, slot.Tasks);
+        !NodeHealth.EndedByItself(last)
+        || RestartRules.Allows(PolicyOf(last), last, slot.Tasks)
+        || (!HasDrifted(last) && RestartRules.KeepsItsAttempt(Service.Spec, last, slot.Tasks));
 
     /// <summary>Returns the nodes that could take such a task now.</summary>
     internal IEnumerable<Node> NodesFor(SwarmTask task)

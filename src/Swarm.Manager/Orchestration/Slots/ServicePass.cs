@@ -76,7 +76,7 @@ internal sealed class ServicePass(
         }
     }
 
-    internal void Stop(SwarmTask task, string reason) => Write(Stopped(task, reason));
+    internal void Stop(SwarmTask task, string reason) => Write(WithStopOrder(task, reason));
 
     /// <summary>Stops the holder in favour of its successor, which keeps the place until it has a node, unless it is to move.</summary>
     internal void HandOver(Slot slot, string reason)
@@ -100,7 +100,8 @@ internal sealed class ServicePass(
     internal void Withdraw(SwarmTask successor, string reason)
     {
         var isUnused = successor.DesiredState == TaskState.Ready && !successor.Status.State.IsTerminal();
-        Write(successor.Stopped(reason, isUnused ? TaskState.Remove : TaskState.Shutdown) with { IsWithdrawn = true });
+        var stopped = successor.Stopped(reason);
+        Write(isUnused ? NeverReleased.Mark(stopped) : stopped with { IsWithdrawn = true });
     }
 
     /// <summary>Gives a slot a new holder, in one transaction. A successor then follows the new one.</summary>
@@ -112,7 +113,7 @@ internal sealed class ServicePass(
         }
 
         var replacement = KeptPlaces.Inherit(View, NewTask(slot.Key, desired, model), slot.Holder);
-        Batch.Replace(Stopped(slot.Holder, reason), replacement);
+        Batch.Replace(WithStopOrder(slot.Holder, reason), replacement);
         if (slot.Successor is { } next)
         {
             Write(next with { PredecessorId = replacement.Id });
@@ -123,7 +124,7 @@ internal sealed class ServicePass(
     {
         foreach (var task in tasks.Where(task => task.DesiredState < desired))
         {
-            Write(Stopped(task, reason, desired));
+            Write(WithStopOrder(task, reason, desired));
         }
     }
 
@@ -139,12 +140,12 @@ internal sealed class ServicePass(
     }
 
     /// <summary>The order to stop would hide that a job's task was never released, and the job would wait for its node in vain.</summary>
-    private SwarmTask Stopped(SwarmTask task, string reason, TaskState desired = TaskState.Shutdown)
+    private SwarmTask WithStopOrder(SwarmTask task, string reason, TaskState desired = TaskState.Shutdown)
     {
         var isUnused = task is { DesiredState: TaskState.Ready, Status.State: >= TaskState.Assigned and <= TaskState.Ready };
         if (isUnused && Service is { Job: not null, Run: null })
         {
-            return task.Stopped(reason, TaskState.Remove) with { IsWithdrawn = true };
+            return NeverReleased.Mark(task.Stopped(reason));
         }
 
         return task.Stopped(reason, desired);

@@ -44,11 +44,20 @@ public sealed class CronDefaultsTests
     }
 
     [Fact]
-    public async Task Meaning_is_refused_while_a_node_is_too_old_for_it()
+    public async Task Meaning_is_refused_while_a_manager_is_too_old_for_it()
     {
         SetRelease(Release.V1_4);
+        _cluster.Loops.Node("node0", node => node with { Role = NodeRole.Manager });
         var refusal = await Assert.ThrowsAsync<ControlException>(() => _cluster.CreateAsync(Job(BothDays, "swarm.cron.days=both")));
         Assert.Contains("does not know the label swarm.cron.days", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Old_workers_do_not_prevent_a_meaning()
+    {
+        SetRelease(Release.V1_4);
+        await _cluster.CreateAsync(Job(BothDays, "swarm.cron.days=both"));
+        Assert.Equal("", _cluster.Service.Cron!.Problem);
     }
 
     [Fact]

@@ -206,12 +206,13 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
         && volumes.All(volume => volume.NodeId.Length > 0)
         && !new MovePlan(map, store.View.Now).IsMisplaced(VolumeGroup.Of(map, volumes));
 
+    /// <summary>A job waits for a node that is down without limit, but the recovery of that node's volumes must go on.</summary>
     private bool HaveTasksStopped(StoreView view)
     {
         var map = new VolumeMap(view);
         return VolumesOf(view)
             .SelectMany(volume => map.MountersOf(volume.Name, volume.NodeId).Concat(map.MountersOf(volume.Name, volume.Move!.TargetNodeId)))
-            .All(task => !VolumeMap.IsActive(task) && NodeHealth.IsStopped(view, task));
+            .All(task => JobTasks.IsAwaited(view, task) || (!VolumeMap.IsActive(task) && NodeHealth.IsStopped(view, task)));
     }
 
     /// <summary>Brings the copy of a volume up to date. Returns the bytes that this took.</summary>
