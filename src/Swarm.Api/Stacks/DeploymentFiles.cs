@@ -37,13 +37,13 @@ internal static class DeploymentFiles
     }
 
     /// <param name="view">The state after a rehearsal.</param>
-    internal static string[] UnusedAfter(StoreView view, UsedVersions used)
+    internal static string[] UnusedAfter(StoreView before, StoreView view, UsedVersions used)
     {
         return [.. Of(PayloadKind.Secret, used.Secrets), .. Of(PayloadKind.Config, used.Configs)];
 
         IEnumerable<string> Of(PayloadKind kind, string[]? names) =>
             FileRules
-                .UnusedAfter(view, kind, used.Stack ?? "", [.. (names ?? []).OfType<string>()], used.Prune, used.Removed ?? [])
+                .UnusedAfter(before, view, kind, used.Stack ?? "", [.. (names ?? []).OfType<string>()], used.Prune, used.Removed ?? [])
                 .Select(name => $"{kind.Name} {name}");
     }
 

@@ -28,8 +28,9 @@ internal static class StackEndpoints
             var steps = await context.ReadJsonAsync(StackJson.Default.StackSteps)
                 ?? throw EngineException.BadRequest("the steps are missing");
             var copy = await access.RehearseAsync(context.RequestAborted);
+            var before = copy.Store.View;
             var check = await new StackRehearsal(copy, networks, context.RequestAborted).RunAsync(steps);
-            var unused = steps.Used is { } used ? DeploymentFiles.UnusedAfter(copy.Store.View, used) : null;
+            var unused = steps.Used is { } used ? DeploymentFiles.UnusedAfter(before, copy.Store.View, used) : null;
             await context.WriteJsonAsync(check with { Unused = unused }, StackJson.Default.StackCheck);
         });
     }

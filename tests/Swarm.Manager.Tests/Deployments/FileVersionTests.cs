@@ -3,6 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Control;
 using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Deployments.Files;
+using Swarm.Manager.History;
 using Swarm.Model;
 
 namespace Swarm.Manager.Tests.Deployments;
@@ -61,7 +62,8 @@ public sealed class FileVersionTests
         await Files.DeployAsync(ReleaseOfWeb(), [Key("one"), Key("x", "old")], false, CompleteAsync, default);
         await DeployAsync(Key("one"));
         Assert.Equal(["shop_key", "shop_old", "shop_own"], Names);
-        Assert.Equal(["shop_old"], FileRules.UnusedAfter(_loops.View, PayloadKind.Secret, "shop", ["shop_key"], prunes: true, []));
+        var view = _loops.View;
+        Assert.Equal(["shop_old"], FileRules.UnusedAfter(view, view, PayloadKind.Secret, "shop", ["shop_key"], prunes: true, []));
 
         await DeployAsync(Key("one"), prunes: true);
         Assert.Equal(["shop_key", "shop_own"], Names);
@@ -99,6 +101,56 @@ public sealed class FileVersionTests
     {
         var gone = new AskedFile(PayloadKind.Secret, "planned", "no-such-id", null);
         Assert.Equal(410, (await Assert.ThrowsAsync<ControlException>(() => DeployAsync(gone))).Status);
+    }
+
+    [Fact]
+    public async Task Rollback_of_the_stack_keeps_its_version_after_a_change_of_settings()
+    {
+        await DeployAsync(Key("one"));
+        var first = RevisionArchive.WithSpec(new Revision { Number = 1 }, Web.Spec);
+        await DeployAsync(Key("two"));
+        var step = new DeploymentStep
+        {
+            ServiceId = Web.Id,
+            HasBegun = true,
+            From = 1,
+            To = 2,
+        };
+        var history = Web.History with { Current = 2, Previous = 2, Revisions = [first, new Revision { Number = 2 }] };
+        _loops.Write(transaction => transaction.Update(_loops.View.Deployments.Find(Deployment.IdOf("shop", 2))! with { Steps = [step] }));
+        _loops.Write(transaction => transaction.Update(Web with { PreviousSpec = Web.Spec, History = history }));
+        _loops.Settle();
+
+        Assert.Equal(["shop_key", "shop_key.2"], Names);
+        Assert.Empty(FileRules.UnusedAfter(_loops.View, _loops.View, PayloadKind.Secret, "shop", ["shop_key.2"], prunes: false, []));
+
+        await DeployAsync(Key("three"));
+        Assert.Equal(["shop_key.2", "shop_key.3"], Names);
+    }
+
+    [Fact]
+    public async Task Refused_deployment_leaves_no_version()
+    {
+        await DeployAsync(Key("one"));
+        await Assert.ThrowsAsync<ControlException>(() => Files.DeployAsync(ReleaseOfWeb(), [Key("two")], false, RefuseAsync, default));
+        _loops.Settle();
+        Assert.Equal(["shop_key"], Names);
+
+        static Task<Deployment?> RefuseAsync(StackRelease release) => throw ControlException.FailedPrecondition("rejected");
+    }
+
+    [Fact]
+    public async Task Refused_deployment_leaves_its_version_to_another_that_has_chosen_it()
+    {
+        await DeployAsync(Key("one"));
+        await Assert.ThrowsAsync<ControlException>(() => Files.DeployAsync(ReleaseOfWeb(), [Key("two")], false, RefuseAsync, default));
+        Assert.False(FileRules.IsRetired(_loops.View.Secrets.FindByName("shop_key.2")!));
+
+        async Task<Deployment?> RefuseAsync(StackRelease release)
+        {
+            await DeployAsync(Key("two"));
+            throw ControlException.FailedPrecondition("rejected");
+        }
     }
 
     private static Annotations Named(string name) => new() { Name = name, Labels = new Annotations().Labels.Add(StackName.Label, "shop") };

@@ -12,7 +12,11 @@ namespace Swarm.Manager.Deployments.Files;
 public sealed record AskedFile(PayloadKind Kind, string Reference, string? Id, PayloadSpec? Content);
 
 /// <summary>The version that a deployment uses for a file.</summary>
-public sealed record ChosenFile(AskedFile Asked, string Id, string Name);
+public sealed record ChosenFile(AskedFile Asked, string Id, string Name)
+{
+    /// <summary>Whether the request has created the version, or has taken it out of retirement.</summary>
+    internal bool IsIntroduced { get; init; }
+}
 
 /// <summary>Gives a deployment the versions of its secrets and configs, and retires those that it replaces.</summary>
 public sealed class FileControl(IObjectStore store, IdSource ids)
@@ -21,6 +25,9 @@ public sealed class FileControl(IObjectStore store, IdSource ids)
     private const int Gone = 410;
 
     private const int Conflict = 409;
+
+    /// <summary>From this status on, an error does not say whether the deployment was recorded.</summary>
+    private const int ServerError = 500;
 
     /// <param name="prunes">Whether entries that have left the compose files go too.</param>
     /// <param name="record">Records the release. It must refuse one that names a version which does not exist.</param>
@@ -33,19 +40,54 @@ public sealed class FileControl(IObjectStore store, IdSource ids)
         CancellationToken cancellation
     )
     {
+        List<ChosenFile> introduced = [];
+        try
+        {
+            var (deployment, chosen) = await RecordAsync(release, files, record, introduced, cancellation);
+
+            // The deployment is recorded, so a client that leaves now must not keep the old versions alive.
+            await ConfirmAsync(deployment, chosen);
+            await RetireAsync(release.Stack, [.. chosen.Select(file => file.Id)], prunes, CancellationToken.None);
+            return (deployment, chosen);
+        }
+        catch (ControlException e) when (e.Status < ServerError)
+        {
+            // Only the leader can remove a version without taking it from a deployment that is recorded at the same time.
+            foreach (var file in introduced)
+            {
+                await MarkAsync(file, isRetired: true, (view, version) => !FileRules.IsDeployed(view, file.Asked.Kind, version));
+            }
+
+            throw;
+        }
+    }
+
+    /// <param name="introduced">Receives the versions that are only there for this request.</param>
+    private async Task<(Deployment? Deployment, List<ChosenFile> Versions)> RecordAsync(
+        StackRelease release,
+        IReadOnlyList<AskedFile> files,
+        Func<StackRelease, Task<Deployment?>> record,
+        List<ChosenFile> introduced,
+        CancellationToken cancellation
+    )
+    {
         for (var attempt = 1; ; attempt++)
         {
             await store.ReadAsync(cancellation);
             List<ChosenFile> chosen = [];
             foreach (var file in files)
             {
-                chosen.Add(await ChooseAsync(release.Stack, file, cancellation));
+                var version = await ChooseAsync(release.Stack, file, cancellation);
+                chosen.Add(version);
+                if (version.IsIntroduced)
+                {
+                    introduced.Add(version);
+                }
             }
 
-            Deployment? deployment;
             try
             {
-                deployment = await record(release with { Services = [.. release.Services.Select(spec => Using(spec, chosen))] });
+                return (await record(release with { Services = [.. release.Services.Select(spec => Using(spec, chosen))] }), chosen);
             }
             catch (ControlException) when (attempt < Commits.MaxAttempts && chosen.Exists(IsGone))
             {
@@ -54,14 +96,27 @@ public sealed class FileControl(IObjectStore store, IdSource ids)
                 {
                     throw Lost(archive.Asked);
                 }
-
-                continue;
             }
-
-            // The deployment is recorded, so a client that leaves now must not keep the old versions alive.
-            await RetireAsync(release.Stack, [.. chosen.Select(file => file.Id)], prunes, CancellationToken.None);
-            return (deployment, chosen);
         }
+    }
+
+    /// <summary>A refused request may have retired a version that this one had chosen too. The last deployment's choice holds.</summary>
+    private async Task ConfirmAsync(Deployment? deployment, List<ChosenFile> chosen)
+    {
+        foreach (var file in chosen.Where(file => file.Asked.Kind.Find(store.View, file.Id) is { } found && FileRules.IsRetired(found)))
+        {
+            await MarkAsync(file, isRetired: false, (view, _) => IsLast(view));
+        }
+
+        bool IsLast(StoreView view) => deployment is not null && view.DeploymentsOf(deployment.Stack).LastOrDefault()?.Id == deployment.Id;
+    }
+
+    private async Task MarkAsync(ChosenFile file, bool isRetired, Func<StoreView, IPayload, bool> applies)
+    {
+        await store.CommitAsync(view => (Decide(view), true), nameTaken: null, CancellationToken.None);
+
+        StoreTransaction Decide(StoreView view) =>
+            file.Asked.Kind.Find(view, file.Id) is { } found && applies(view, found) ? Marking(found, isRetired) : new StoreTransaction();
     }
 
     private static ControlException Lost(AskedFile file) =>
@@ -129,7 +184,8 @@ public sealed class FileControl(IObjectStore store, IdSource ids)
             try
             {
                 var version = content with { Annotations = content.Annotations with { Name = name } };
-                return new(file, await new PayloadControl(store, ids, file.Kind).CreateAsync(version, cancellation), name);
+                var id = await new PayloadControl(store, ids, file.Kind).CreateAsync(version, cancellation);
+                return new(file, id, name) { IsIntroduced = true };
             }
             catch (ControlException e) when (e.Status == Conflict && wasFree && attempt < Commits.MaxAttempts)
             {
@@ -151,7 +207,7 @@ public sealed class FileControl(IObjectStore store, IdSource ids)
             );
         }
 
-        return new(file, version.Id, version.Annotations.Name);
+        return new(file, version.Id, version.Annotations.Name) { IsIntroduced = FileRules.IsRetired(version) };
     }
 
     /// <summary>Each version has a transaction of its own, because one config may fill most of a log entry.</summary>
