@@ -50,6 +50,9 @@ internal sealed class FakeCluster : IAsyncDisposable
     /// <summary>The next responses of the nodes about paths. Without any, the engine lacks that route.</summary>
     internal Queue<StackPaths> Surveys { get; } = [];
 
+    /// <summary>The result of a rehearsal. Without one, the engine neither rehearses nor has a history of deployments.</summary>
+    internal StackCheck? Check { get; set; }
+
     internal static async Task<FakeCluster> StartAsync()
     {
         var cluster = new FakeCluster();
@@ -80,6 +83,14 @@ internal sealed class FakeCluster : IAsyncDisposable
             Surveys.TryDequeue(out var survey)
                 ? WriteAsync(context, survey, StackJson.Default.StackPaths)
                 : Results.NotFound().ExecuteAsync(context)
+        );
+        routes.MapPost("/swarm/stack/check", context =>
+            Check is { } check ? WriteAsync(context, check, StackJson.Default.StackCheck) : Results.NotFound().ExecuteAsync(context)
+        );
+        routes.MapGet("/swarm/stacks/{name}/deployments", context =>
+            Check is null
+                ? Results.NotFound().ExecuteAsync(context)
+                : WriteAsync(context, new DeploymentHistory(IsRecording: true, []), DeploymentJson.Default.DeploymentHistory)
         );
         routes.MapGet("/services", context =>
             WriteAsync<IReadOnlyList<Service>>(context, [.. Services.Values], SwarmJson.Default.IReadOnlyListService)

@@ -253,6 +253,22 @@ public sealed class StackDeploymentTests : IAsyncLifetime
         Assert.EndsWith("choose among db, migrate, save, web", refusal.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Rejected_image_is_refused_before_anything_is_created()
+    {
+        _files.With("compose.yaml", "{services: {web: {image: a, configs: [site]}}, configs: {site: {content: a}}}");
+        _cluster.Check = new([], [new ServiceChange("shop_web", ["Image"], true, [], Rejection: "it was rolled back")]);
+        var stack = Conversion.StackConversion.ConvertWithBuilds(_files.Load());
+        var options = new DeployOptions(Prune: false, ResolveImage.Never, _ => null, WithRegistryAuth: false);
+        var deployment = new StackDeployment(_cluster.Client, stack, options, _output.Add, _output.Add);
+
+        var refusal = await Assert.ThrowsAsync<ComposeException>(() => deployment.DeployAsync(CancellationToken.None));
+
+        Assert.Equal("it was rolled back", refusal.Message);
+        Assert.Empty(_cluster.Configs);
+        Assert.DoesNotContain("Creating network shop_default", _output);
+    }
+
     private TaskSpec Web => _cluster.Services["shop_web"].Spec!.TaskTemplate!;
 
     private async Task DeployAsync(bool prune = false, ResolveImage resolve = ResolveImage.Never, bool withAuth = false) =>

@@ -42,11 +42,11 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
             (check, inTheWay) = await plan.CheckAsync(client, specs, cancellation);
         }
 
+        RefuseRejected(check, plan.Stack, areBuilt: false);
         await Build();
-        if (stack.Builds.Count > 0 && plan.Project?.WrittenCopies.Any() == true)
+        if (stack.Builds.Count > 0 && DependsOnBuilds(plan))
         {
-            // Only the new images show which tasks are replaced.
-            await plan.CheckAsync(client, specs, cancellation);
+            RefuseRejected((await plan.CheckAsync(client, specs, cancellation)).Check, plan.Stack, areBuilt: true);
         }
 
         await ReportAsync(plan, namesRules: false, cancellation);
@@ -77,19 +77,40 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
         var plan = await StackPlan.MakeAsync(client, stack, options, cancellation);
         var check = (await plan.CheckAsync(client, SpecsOf(plan, history), cancellation)).Check
             ?? throw new ComposeException("this engine cannot do a dry run: that needs Swarm's daemon");
-        StackPlan.Refuse([.. Request.AllowRejected ? [] : RejectionsIn(check, plan.Stack)]);
+        RefuseRejected(check, plan.Stack, areBuilt: false);
         await ReportAsync(plan, namesRules: true, cancellation);
         check.Services.SelectMany(change => change.Warnings, (change, text) => $"{change.Name}: {text}").ToList().ForEach(_output.Warn);
         plan.Project?.Uploads.ForEach(upload => _output.Say($"Would send {DataUploads.TextOf(upload, upload.Open(cancellation).Size)}"));
         plan.Describe(check).ToList().ForEach(_output.Say);
     }
 
-    /// <summary>A dry run cannot know the images that the deployment would build.</summary>
-    private static IEnumerable<string> RejectionsIn(StackCheck check, Stack stack) =>
-        from change in check.Services
-        join service in stack.Services on change.Name equals service.Name
-        where change.Rejection is not null && !stack.Builds.Any(build => build.Image == service.Spec.TaskTemplate!.ContainerSpec!.Image)
-        select change.Rejection;
+    /// <summary>Only the new images show which tasks are replaced, and whether the managers will refuse one as rejected.</summary>
+    private static bool DependsOnBuilds(StackPlan plan)
+    {
+        if (plan.Project is not { } project)
+        {
+            return false;
+        }
+
+        var changesClusterFirst = project.Uploads.Count > 0 || plan.Networks.Length > 0;
+        return project.WrittenCopies.Any() || (changesClusterFirst && plan.Deployed.Count > 0);
+    }
+
+    /// <param name="areBuilt">Whether the check has seen the images that the deployment builds.</param>
+    private void RefuseRejected(StackCheck? check, Stack selected, bool areBuilt)
+    {
+        if (check is null || Request.AllowRejected)
+        {
+            return;
+        }
+
+        var rejections =
+            from change in check.Services
+            join service in selected.Services on change.Name equals service.Name
+            where areBuilt || !selected.Builds.Any(build => build.Image == service.Spec.TaskTemplate!.ContainerSpec!.Image)
+            select change.Rejection;
+        StackPlan.Refuse([.. rejections.OfType<string>()]);
+    }
 
     /// <summary>Returns <c>null</c> only for Docker's way.</summary>
     private async Task<DeploymentHistory?> HistoryAsync(CancellationToken cancellation)
