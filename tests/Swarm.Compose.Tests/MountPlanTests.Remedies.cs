@@ -88,6 +88,20 @@ public sealed partial class MountPlanTests
     }
 
     [Fact]
+    public void Named_service_takes_over_a_volume_only_together_with_its_writer()
+    {
+        const string next = ", b: {image: b, volumes: ['one:/u']}";
+        DeployAndRun("one:/t");
+        _options = _options with { Services = ["b"] };
+        Assert.Contains("so name shop_a too", Files.ErrorOf(() => Plan("", others: next)), StringComparison.Ordinal);
+        Assert.Equal("volume shop_one /u", Plan("one:/t", others: next));
+
+        _options = _options with { Services = ["b", "shop_a"] };
+        Plan("", others: next);
+        Assert.Equal(2, _plan.Stack.Services.Count);
+    }
+
+    [Fact]
     public void Second_writer_can_use_another_source()
     {
         _records = _records with { Data = [new("shop_one", ["m1"], ["other_db"])] };

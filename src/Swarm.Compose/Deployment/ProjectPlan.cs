@@ -23,6 +23,8 @@ internal sealed class ProjectPlan
     internal ProjectPlan(Stack stack, StackState state, DeployOptions options)
     {
         (_state, _options) = (state, options);
+        var selected = ServiceSelection.Of(stack, options.Services).Services.Select(service => service.Name);
+        _unselected = [.. stack.Services.Select(service => service.Name).Except(selected)];
         var plain = new MountPlan(stack, state, adopted: []);
         var keeping = new MountPlan(stack, state, LossesOf(plain).Adoptions());
         var chosen = options.KeepsData ? keeping : plain;
@@ -36,10 +38,9 @@ internal sealed class ProjectPlan
 
         // The checks above have seen the whole project.
         Stack = ServiceSelection.Of(placed, options.Services);
-        _unselected = [.. placed.Services.Select(service => service.Name).Except(Stack.Services.Select(service => service.Name))];
         Uploads = delivery.Uploads.FindAll(upload => _unselected.Count == 0 || Selected.Exists(mount => mount.Home.Name == upload.Volume));
 
-        DataLosses LossesOf(MountPlan plan) => new(stack, state, plan.Mounts, options.Prune);
+        DataLosses LossesOf(MountPlan plan) => new(stack, state, plan.Mounts, options.Prune, _unselected);
     }
 
     /// <summary>The selected services, with the volumes and secrets that replace their bind mounts.</summary>

@@ -19,6 +19,9 @@ internal abstract record DataLoss
     /// <summary>A new mount writes to the data of a service that is not in the file.</summary>
     /// <param name="HasLeft">Whether that service is still deployed in this stack.</param>
     internal sealed record SecondWriter(PlacedMount Mount, string Writer, bool HasLeft) : DataLoss;
+
+    /// <summary>The file moves data away from a service that the deployment leaves alone, and that therefore goes on writing.</summary>
+    internal sealed record UnselectedWriter(PlacedMount Mount, string Writer) : DataLoss;
 }
 
 /// <summary>What a user can do about a <see cref="DataLoss.Detachment"/>.</summary>

@@ -4,7 +4,8 @@ using SourceKind = Swarm.Model.SourceKind;
 namespace Swarm.Compose.Mounts;
 
 /// <summary>Finds where a plan takes data from its service, or gives it a second writer. <see cref="LossTexts"/> words it.</summary>
-internal sealed class DataLosses(Stack stack, StackState state, IReadOnlyList<PlacedMount> planned, bool prunes)
+/// <param name="unselected">The services of the files that keep their deployed specs.</param>
+internal sealed class DataLosses(Stack stack, StackState state, IReadOnlyList<PlacedMount> planned, bool prunes, HashSet<string> unselected)
 {
     internal string StackName => stack.Name;
 
@@ -33,7 +34,7 @@ internal sealed class DataLosses(Stack stack, StackState state, IReadOnlyList<Pl
     /// <summary>Returns the losses for which the plan is refused.</summary>
     /// <param name="remaining">The losses of the plan that has adopted all data.</param>
     internal IEnumerable<DataLoss> Refusals(DataLosses remaining) =>
-        [.. Detachments(remaining), .. Disposals(), .. Namesakes(), .. SecondWriters()];
+        [.. Detachments(remaining), .. Disposals(), .. Namesakes(), .. SecondWriters(), .. UnselectedWriters()];
 
     /// <summary>Returns the mounts whose writes a declaration has given up.</summary>
     internal IEnumerable<PlacedMount> GivenUp() => Detached.Select(loss => loss.Mount).Where(IsGivenUp);
@@ -168,6 +169,13 @@ internal sealed class DataLosses(Stack stack, StackState state, IReadOnlyList<Pl
         let hasLeft = state.Deployed.Any(spec => spec.Name == other)
         where hasLeft ? !prunes : mount.Class is { IsDisposable: false, IsShared: false }
         select new DataLoss.SecondWriter(mount, other, hasLeft);
+
+    /// <summary>Two writers that are both in the files are meant to share the data.</summary>
+    private IEnumerable<DataLoss> UnselectedWriters() =>
+        from mount in NewWriters().Where(mount => !unselected.Contains(mount.Service))
+        from other in WritersOf(mount).Where(unselected.Contains)
+        where !planned.Any(next => next.Writes && next.Service == other && next.Home.Name == mount.Home.Name)
+        select new DataLoss.UnselectedWriter(mount, other);
 
     private IEnumerable<PlacedMount> NewWriters() =>
         planned.Where(next =>

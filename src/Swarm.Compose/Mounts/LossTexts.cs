@@ -25,9 +25,12 @@ internal static class LossTexts
                 + $"Remove the label. {Model.VolumeLabel.DisposableTargets} takes the targets of just those mounts that are caches",
             DataLoss.Namesake(var mount, var other) =>
                 $"{mount.Use!.Details.Place}: {other.Source} already stands for {mount.Home}. Use another source",
-            DataLoss.SecondWriter { HasLeft: true } second =>
-                $"{DangerOf(second)}. It has left the file, so replace it with `swarm stack deploy --prune {stack}`",
-            DataLoss.SecondWriter second => $"{DangerOf(second)}. Use another source, or run `swarm service rm {second.Writer}` first",
+            DataLoss.SecondWriter(var mount, var writer, HasLeft: true) =>
+                $"{DangerOf(mount, writer)}. It has left the file, so replace it with `swarm stack deploy --prune {stack}`",
+            DataLoss.SecondWriter(var mount, var writer, _) =>
+                $"{DangerOf(mount, writer)}. Use another source, or run `swarm service rm {writer}` first",
+            DataLoss.UnselectedWriter(var mount, var writer) =>
+                $"{DangerOf(mount, writer)}. It keeps that mount until it is deployed, so name {writer} too",
             _ => throw new UnreachableException(),
         };
 
@@ -46,7 +49,6 @@ internal static class LossTexts
 
     private static string PlaceOf(PlacedMount old) => old.Home is InAnonymous ? "an anonymous volume" : $"{old.Home}";
 
-    private static string DangerOf(DataLoss.SecondWriter second) =>
-        $"{second.Mount.Use!.Details.Place}: service {second.Writer} also writes to {second.Mount.Home}, "
-        + "and two writers can corrupt the data";
+    private static string DangerOf(PlacedMount mount, string writer) =>
+        $"{mount.Use!.Details.Place}: service {writer} also writes to {mount.Home}, and two writers can corrupt the data";
 }
