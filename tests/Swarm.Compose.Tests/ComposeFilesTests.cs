@@ -19,10 +19,9 @@ public sealed class ComposeFilesTests : IDisposable
     }
 
     [Fact]
-    public void Override_that_was_not_named_is_refused_with_both_commands() =>
+    public void Override_that_was_not_named_is_refused_with_both_choices() =>
         Assert.EndsWith(
-            "  swarm stack deploy -c docker-compose.yml shop\n"
-                + "  swarm stack deploy -c docker-compose.yml -c docker-compose.override.yml shop",
+            "command:\n  -c docker-compose.yml\n  -c docker-compose.yml -c docker-compose.override.yml",
             Files.ErrorOf(() => ComposeFiles.Complete(_files.Options)),
             StringComparison.Ordinal
         );

@@ -38,18 +38,18 @@ public static class ComposeFiles
 
         return options with
         {
-            Files = Search(options.WorkingFolder, options.StackName),
+            Files = Search(options.WorkingFolder),
         };
     }
 
-    private static string[] Search(string start, string stack)
+    private static string[] Search(string start)
     {
         for (var folder = start; folder is not null; folder = Path.GetDirectoryName(folder))
         {
             if (First(folder, Names) is [var file])
             {
                 return First(folder, Overrides) is [var extra]
-                    ? throw Ambiguous(Path.GetRelativePath(start, file), Path.GetRelativePath(start, extra), stack)
+                    ? throw Ambiguous(Path.GetRelativePath(start, file), Path.GetRelativePath(start, extra))
                     : [file];
             }
         }
@@ -58,12 +58,8 @@ public static class ComposeFiles
     }
 
     /// <summary>An override file usually holds a developer's settings, such as a published port of the database.</summary>
-    private static ComposeException Ambiguous(string file, string extra, string stack) =>
-        new(
-            $"{extra} exists, but was not named. Name the files that you mean with -c, as in one of these commands:\n"
-                + $"  swarm stack deploy -c {file} {stack}\n"
-                + $"  swarm stack deploy -c {file} -c {extra} {stack}"
-        );
+    private static ComposeException Ambiguous(string file, string extra) =>
+        new($"{extra} exists, but was not named. Add one of these to your command:\n  -c {file}\n  -c {file} -c {extra}");
 
     private static string[] First(string folder, string[] names) =>
         [.. names.Select(name => Path.Combine(folder, name)).Where(File.Exists).Take(1)];
