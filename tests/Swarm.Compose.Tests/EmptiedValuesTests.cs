@@ -50,6 +50,16 @@ public sealed class EmptiedValuesTests : IDisposable
     public void Empty_default_and_new_or_overridden_variable_are_allowed(string keys) =>
         Assert.Empty(Problems(Convert(keys), Convert("environment: {A: old}"), "Env.A"));
 
+    [Theory]
+    [InlineData("key_of_tomorrow", 1)]
+    [InlineData("build", 0)]
+    [InlineData("cpu_shares", 0)]
+    public void Unknown_setting_may_be_the_cause_of_any_change(string key, int problems)
+    {
+        var stack = Convert("user: app");
+        Assert.Equal(problems, Problems(stack with { UnsetOf = _ => [new UnsetUse("services.web", [key], "PW")] }, stack, "User").Count);
+    }
+
     private static List<string> Problems(Stack stack, Stack deployed, string field)
     {
         var plan = new StackPlan(

@@ -156,6 +156,9 @@ internal static class ServiceConversion
         return image ?? throw service.Error("image is missing: name one, and build it first with 'swarm build --tag IMAGE' on a manager");
     }
 
+    /// <summary>Returns whether a key of a service has no effect but a warning.</summary>
+    internal static bool IsIgnored(string key) => Array.Exists(IgnoredKeys, ignored => ignored.Keys.Contains(key));
+
     private static List<NetworkAttachmentConfig> Networks(List<string> names, Section service, ConversionContext context)
     {
         if (service.Text("network_mode") is { } mode && NetworkConversion.IsPredefined(mode) && !service.Has("networks"))

@@ -26,8 +26,10 @@ internal static class EmptiedValues
             return ValueOf(present, name) is { Length: > 0 } value && value != ValueOf(wanted, name);
         }
 
-        var isChanged = FieldsOf(use.Keys)
-            .Any(field => fields.Exists(changed => $"{changed}.".StartsWith($"{field}.", StringComparison.Ordinal)));
+        // A setting whose fields are not known may have gone into any.
+        var isChanged = FieldsOf(use.Keys) is { } own
+            ? own.Any(field => fields.Exists(changed => $"{changed}.".StartsWith($"{field}.", StringComparison.Ordinal)))
+            : fields.Count > 0;
         return use switch
         {
             { IsShared: true, Keys: ["secrets", var key, ..] } => isChanged
@@ -41,8 +43,8 @@ internal static class EmptiedValues
     private static string? ValueOf(ContainerSpec? container, string name) =>
         container?.Env?.LastOrDefault(entry => entry.StartsWith($"{name}=", StringComparison.Ordinal))?[(name.Length + 1)..];
 
-    /// <summary>Returns the fields of a spec, as a rehearsal names them, that a setting goes into. Other settings go into none.</summary>
-    private static string[] FieldsOf(string[] keys) =>
+    /// <summary>Returns the fields of a spec, as a rehearsal names them, that a setting goes into, or <c>null</c> if unknown.</summary>
+    private static string[]? FieldsOf(string[] keys) =>
         keys switch
         {
             ["labels", var label] => [$"Labels.{label}"],
@@ -86,6 +88,8 @@ internal static class EmptiedValues
             ["oom_score_adj"] => ["OomScoreAdj"],
             ["isolation"] => ["Isolation"],
             ["init" or "tty" or "stdin_open" or "read_only"] => ["Init", "TTY", "OpenStdin", "ReadOnly"],
-            _ => [],
+            ["build" or "pull_policy" or "profiles" or "expose", ..] => [],
+            [var key, ..] when ServiceConversion.IsIgnored(key) => [],
+            _ => null,
         };
 }
