@@ -39,8 +39,7 @@ internal static class FailureOutput
         }
 
         // No log has the output of a health check, so it is masked like that of a failed job.
-        var values = secrets.Where(secret => !secret.Annotations.Labels.ContainsKey(ProjectLabels.Path)).Select(secret => secret.Data);
-        return Shorten(SecretValues.Mask(output, values));
+        return Shorten(SecretValues.Mask(output, ProjectLabels.ValuesToMask(secrets)));
     }
 
     private static string Shorten(string output)

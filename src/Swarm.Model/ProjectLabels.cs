@@ -48,6 +48,10 @@ public static class ProjectLabels
     /// <summary>Returns whether a task has files or private ports of a project.</summary>
     public static bool AreIn(TaskSpec spec) => spec.Container.Labels.ContainsKey(Mounts) || spec.Container.Labels.ContainsKey(Ports);
 
+    /// <summary>Returns the values to mask in a task's output. Sent files are archives, whose bytes no task prints.</summary>
+    public static IEnumerable<byte[]> ValuesToMask(IEnumerable<Secret> secrets) =>
+        secrets.Where(secret => !secret.Annotations.Labels.ContainsKey(Path)).Select(secret => secret.Data);
+
     /// <summary>Returns the addresses of a host port. The empty one stands for all.</summary>
     public static IEnumerable<string> AddressesOf(ContainerSpec container, PortConfig port) =>
         AddressesOf(container.Labels.GetValueOrDefault(Ports), $"{port.TargetPort}/{port.Protocol}");

@@ -1,3 +1,4 @@
+using System.Text;
 using Swarm.Model;
 
 namespace Swarm.Agent.Tests;
@@ -28,6 +29,23 @@ public sealed class FailureOutputTests
 
         Assert.Equal("login with *** failed (health check, status 1)", FailureOutput.Of(output, task, TaskObstacle.Unhealthy, secrets));
         Assert.StartsWith("the health check's output is", FailureOutput.Of(output, task, TaskObstacle.Unhealthy), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("""{"user":"app","password":"hunter22"}""", "hunter22")]
+    [InlineData("""{"password": "p@ss:w0rd"}""", "p@ss:w0rd")]
+    [InlineData("# the password of the database\ndatabase:\n  password: hunter22", "hunter22")]
+    [InlineData("requirepass hunter22", "hunter22")]
+    [InlineData("db:5432:shop:app:hun@ter", "hun@ter")]
+    [InlineData("postgres://app:hunter22@db/shop", "hunter22")]
+    public void Part_of_a_secret_is_masked_and_its_keys_are_not(string secret, string password)
+    {
+        var task = Plain with { Spec = new() { Container = new() { Secrets = [new()] } } };
+        Secret[] secrets = [new() { Data = Encoding.UTF8.GetBytes(secret) }];
+
+        var shown = FailureOutput.Of($"database refuses password {password}", task, TaskObstacle.Unhealthy, secrets);
+
+        Assert.Equal("database refuses password ***", shown);
     }
 
     [Fact]

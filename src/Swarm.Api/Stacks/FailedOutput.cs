@@ -26,7 +26,7 @@ internal static class FailedOutput
             return [$"(a secret of the job is gone, and cannot be masked: swarm service logs {task.ServiceName} shows its output)"];
         }
 
-        var values = secrets.Where(secret => !secret!.Annotations.Labels.ContainsKey(ProjectLabels.Path)).Select(secret => secret!.Data);
+        var values = ProjectLabels.ValuesToMask(secrets.OfType<Secret>());
         var lines = SecretValues.Mask(text.ToString(), values).Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
         return [.. lines.Concat(missing.Select(problem => $"({problem})")).Select(TerminalText.Printable)];
     }
