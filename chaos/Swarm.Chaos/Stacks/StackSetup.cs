@@ -60,7 +60,12 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
     {
         stack = stack with { Services = [.. stack.Services.Select(service => WithoutAddressLimits(service, warn))] };
         var options = new DeployOptions(Prune: false, ResolveImage.Never, static _ => null, WithRegistryAuth: false);
-        var result = await new StackDeployment(manager, stack, options, static _ => { }, warn).DeployAsync(cancellation);
+        var deployment = new StackDeployment(manager, stack, options, static _ => { }, warn)
+        {
+            // A scenario may update to a version again that was rolled back.
+            Request = new(null, null, null, null, false) { AllowRejected = true },
+        };
+        var result = await deployment.DeployAsync(cancellation);
         var groups = MemberGroups.Of(stack);
         var services =
             from service in stack.Services
@@ -89,11 +94,17 @@ public sealed class StackSetup(ClusterAccess cluster, Stack stack, string client
     }
 
     /// <summary>The lab stands for the cluster, so it has the networks that the stack expects there.</summary>
-    private static StackNetwork Provided(StackNetwork network) =>
-        network with
+    internal static StackNetwork Provided(StackNetwork network)
+    {
+        var external = new NetworkCreateRequest
         {
-            Request = network.Request ?? new() { Name = network.Name, Driver = "overlay" },
+            Name = network.Name,
+            Driver = "overlay",
+            Internal = network.IsInternal,
+            Options = network.IsEncrypted ? new Dictionary<string, string> { ["encrypted"] = "" } : null,
         };
+        return network with { Request = network.Request ?? external };
+    }
 
     /// <summary>
     /// Starts a sleeping container on the client's node, and closes this node for all other tasks. It is a service, because

@@ -83,9 +83,9 @@ public sealed record StackMount(string Target, bool IsRelative, Model.SourceKind
 public sealed record StackNetwork(string Key, string Name, NetworkCreateRequest? Request)
 {
     /// <summary>Whether the file says `internal: true`. Like the next two, this is also known for an external network.</summary>
-    internal bool IsInternal { get; init; }
+    public bool IsInternal { get; init; }
 
-    internal bool IsEncrypted { get; init; }
+    public bool IsEncrypted { get; init; }
 
     /// <summary>Whether the file spells out `attachable: false`.</summary>
     internal bool IsClosed { get; init; }
