@@ -47,7 +47,7 @@ public sealed partial class EngineClient
             var path = "/swarm/image/hold" + new QueryString().Add("name", tag).Add("id", id);
             return await CallAsync(HttpMethod.Post, path, null, HeldImageJson.Default.HeldImage, cancellation);
         }
-        catch (EngineClientException e) when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.Forbidden)
+        catch (EngineClientException e) when (e.Status is HttpStatusCode.NotFound)
         {
             return null;
         }

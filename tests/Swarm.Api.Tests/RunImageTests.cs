@@ -111,6 +111,8 @@ public sealed class RunImageTests : IAsyncLifetime, IOutsideRegistries
 
         public FindImageResponse Find(string reference) => new();
 
+        public string? OwnDigestOf(string tag) => null;
+
         public void MarkRecorded(string tag, long version) => throw new NotSupportedException();
 
         public PinnedImage? TryPin(string id) => null;

@@ -78,7 +78,8 @@ internal static class StackBuilds
         }
         catch (EngineClientException e)
         {
-            throw new CommandException($"nothing was deployed, because the build of {tag} cannot be held: {e.Message}");
+            var remedy = e.Status == HttpStatusCode.Forbidden ? ". Ask an administrator to allow POST /swarm/image/hold" : "";
+            throw new CommandException($"nothing was deployed, because the build of {tag} cannot be held: {e.Message}{remedy}");
         }
     }
 

@@ -21,7 +21,7 @@ internal static class OwnBuilds
         Dictionary<string, string> kept = [];
         foreach (var tag in stack.Services.Where(one => one.CanBeBuilt).Select(one => one.Spec.TaskTemplate!.ContainerSpec!.Image!))
         {
-            if (built.Find(image => image.Split('@') is [var name, _] && (name == tag || name == $"{tag}:latest")) is { } own)
+            if (built.Find(image => Model.ImageTags.IsPinOf(tag, image)) is { } own)
             {
                 kept[tag] = own;
             }

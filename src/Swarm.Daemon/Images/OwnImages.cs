@@ -24,6 +24,8 @@ internal sealed class OwnImages(ImageStore images) : IOwnImages
             }
             : new FindImageResponse();
 
+    public string? OwnDigestOf(string tag) => images.Sharing.OwnDigestOf(tag);
+
     public void MarkRecorded(string tag, long version) =>
         images.MarkRecorded(new Dictionary<string, long> { [ImageReference.Parse(tag).Canonical] = version });
 

@@ -41,7 +41,17 @@ public sealed class ImageSharing
     public string? FindId(string reference) =>
         ImageReference.TryParse(reference, out _)?.WithDefaultTag() is { } name ? FindStored(name)?.Id.ToString() : null;
 
-    /// <summary>Returns the digest of a tag on the managers, unless this node has set the tag itself or has a newer image.</summary>
+    /// <summary>Returns the digest of a tag that was built, loaded or set here, or <c>null</c>. Reads no file.</summary>
+    public string? OwnDigestOf(string tag)
+    {
+        var (state, name) = (_store.State, ImageReference.Parse(tag).WithDefaultTag());
+        return state.RegistryTags.Contains(name.Canonical) ? null : state.FindByName(name)?.ManifestDigest.ToString();
+    }
+
+    /// <summary>
+    /// Returns the digest of a tag on the managers, unless this node has set the tag itself. A newer image on this node only prevails
+    /// over a tag that the managers have not recorded.
+    /// </summary>
     internal async Task<Digest?> FindOnManagersAsync(ImageReference tag, CancellationToken cancellation)
     {
         var local = Find(tag.Canonical);

@@ -1,4 +1,5 @@
 using Swarm.Manager.Operations.Images;
+using Swarm.Model;
 using Swarm.Rpc.Work;
 
 namespace Swarm.Simulation.Team;
@@ -16,10 +17,12 @@ internal sealed class SimulatedEngine : IOwnImages
 
     public FindImageResponse Find(string reference)
     {
-        var name = TagRecords.NameOf(reference.Split('@')[0]);
+        var name = ImageTags.NameOf(reference.Split('@')[0]);
         var digest = reference.Split('@') is [_, var named] ? named : _tags.GetValueOrDefault(name, "");
         return _digests.Contains(digest) ? new() { Reference = $"{name}@{digest}" } : new();
     }
+
+    public string? OwnDigestOf(string tag) => _tags.GetValueOrDefault(tag);
 
     public void MarkRecorded(string tag, long version) => _unrecorded.Remove(tag);
 
@@ -27,7 +30,7 @@ internal sealed class SimulatedEngine : IOwnImages
 
     internal void Build(string tag, string digest)
     {
-        var name = TagRecords.NameOf(tag);
+        var name = ImageTags.NameOf(tag);
         (_tags[name], _unrecorded[name]) = (digest, ++Version);
         _digests.Add(digest);
     }

@@ -29,7 +29,7 @@ internal sealed class TagLookup(ClusterImages images, IOutsideRegistries registr
         }
 
         var wasOwn = service.ImageUpdates?.ManagerTag == tag;
-        if (meaning.Source != TagSource.None)
+        if (meaning.IsOfCluster)
         {
             if (await images.ObstacleAsync(meaning, image, cancellation) is { } obstacle)
             {
@@ -50,7 +50,7 @@ internal sealed class TagLookup(ClusterImages images, IOutsideRegistries registr
         }
 
         // A name without a host would be looked up on Docker Hub, where it may belong to a stranger.
-        if (wasOwn && !(tag.Split('/') is [var host, _, ..] && (host.AsSpan().ContainsAny(".:") || host == "localhost")))
+        if (wasOwn && !ImageTags.NamesRegistry(tag))
         {
             throw new TagLookupException($"no manager that responds has its own image {tag} any more");
         }

@@ -1,6 +1,5 @@
 using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Inventory;
-using Swarm.Manager.Membership;
 using Swarm.Manager.Operations.Exec;
 using Swarm.Manager.Registry;
 using Swarm.Model;
@@ -16,6 +15,9 @@ namespace Swarm.Manager.Operations.Images;
 public sealed class ClusterImages(IObjectStore store, INodeWorkClient client, TimeProvider time, TagRecorder? recorder = null)
     : IImageDirectory
 {
+    /// <summary>How long a node's lookup waits for the leader.</summary>
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(1);
+
     private readonly ImageSearch _search = recorder?.Search ?? new(store, client, time, nodeId: "", own: null);
 
     /// <summary>What the tags mean for one deployment, or <c>null</c> outside of one.</summary>
@@ -48,7 +50,7 @@ public sealed class ClusterImages(IObjectStore store, INodeWorkClient client, Ti
     /// <inheritdoc/>
     public async Task<FindImageResponse> FindTagAsync(NodeIdentity caller, FindImageRequest request, CancellationToken cancellation)
     {
-        await StoreFaults.ReadAsync(store, cancellation);
+        await TryCatchUpAsync(cancellation);
         var meaning = await new TagResolver(store, _search).ResolveAsync(request.Reference, cancellation);
         if (meaning is not { Obstacle: null, Platform: { } platform })
         {
@@ -88,7 +90,7 @@ public sealed class ClusterImages(IObjectStore store, INodeWorkClient client, Ti
         var meaning = await ResolveAsync(image, cancellation);
 
         // The manager with the tag may have been replaced or restored since. No other node could resolve that tag.
-        if (meaning.Source == TagSource.None && before is not null && IsKeptAs(image, current))
+        if (!meaning.IsOfCluster && before is not null && IsKeptAs(image, current))
         {
             var kept = $"no manager has the tag {image}, so the service keeps its image. To change it, build it again or name a digest";
             return (WithPlatformsOf(before, WithImage(spec, current, platform: null)), kept);
@@ -105,14 +107,14 @@ public sealed class ClusterImages(IObjectStore store, INodeWorkClient client, Ti
 
     /// <summary>Returns whether the cluster decides what the tag means, so that no outside registry may be asked.</summary>
     public async Task<bool> PinsAsync(string tag, CancellationToken cancellation) =>
-        !tag.Contains('@', StringComparison.Ordinal) && (await ResolveAsync(tag, cancellation)).Source != TagSource.None;
+        !tag.Contains('@', StringComparison.Ordinal) && (await ResolveAsync(tag, cancellation)).IsOfCluster;
 
     /// <summary>Returns the tag with the digest that it means, or empty.</summary>
     public async Task<string> ImageOfAsync(string tag, CancellationToken cancellation) => (await ResolveAsync(tag, cancellation)).Image;
 
     internal async Task<TagMeaning> ResolveAsync(string tag, CancellationToken cancellation)
     {
-        var name = TagRecords.NameOf(tag);
+        var name = ImageTags.NameOf(tag);
         if (Resolved?.GetValueOrDefault(name) is { } known)
         {
             return known;
@@ -138,7 +140,7 @@ public sealed class ClusterImages(IObjectStore store, INodeWorkClient client, Ti
         }
 
         var name = meaning.Image.Split('@')[0];
-        var replacesSameTag = current.Split('@') is [var tag, _] && TagRecords.NameOf(tag) == name;
+        var replacesSameTag = current.Split('@') is [var tag, _] && ImageTags.NameOf(tag) == name;
         if (meaning.SilentManager is { } silent && replacesSameTag)
         {
             var isNewer = meaning.Created >= await _search.CreationOfAsync(current, cancellation);
@@ -153,6 +155,22 @@ public sealed class ClusterImages(IObjectStore store, INodeWorkClient client, Ti
         meaning.Source == TagSource.Unrecorded
         && image.Contains('@', StringComparison.Ordinal)
         && meaning.Created < await _search.CreationOfAsync(image, cancellation);
+
+    /// <summary>Brings the local view up to date. Nodes must get their images without a quorum too, so then it serves as it is.</summary>
+    private async Task<bool> TryCatchUpAsync(CancellationToken cancellation)
+    {
+        using var timeout = new CancellationTokenSource(CatchUpTimeout, time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        try
+        {
+            await store.ReadAsync(linked.Token);
+            return true;
+        }
+        catch (Exception e) when (e is NoLeaderException || (e is OperationCanceledException && !cancellation.IsCancellationRequested))
+        {
+            return false;
+        }
+    }
 
     private static bool IsBuilt(ServiceSpec spec) => spec.Annotations.Labels.ContainsKey(ProjectLabels.Built);
 
@@ -200,10 +218,9 @@ public sealed class ClusterImages(IObjectStore store, INodeWorkClient client, Ti
     /// its registry.
     /// </summary>
     private bool IsKeptAs(string tag, string pinned) =>
-        pinned.Split('@') is [var name, var digest]
-        && !(name.Split('/') is [var host, _, ..] && host.AsSpan().ContainsAny('.', ':'))
-        && (name == tag || name == $"{tag}:latest")
-        && RegistryCatalog.FindManifest(store.View, OwnRepositories.Images, digest) is not null;
+        ImageTags.IsPinOf(tag, pinned)
+        && !ImageTags.NamesRegistry(pinned)
+        && RegistryCatalog.FindManifest(store.View, OwnRepositories.Images, DataInventory.DigestOf(pinned)) is not null;
 
     private static ServiceSpec WithImage(ServiceSpec spec, string image, Platform? platform) =>
         spec with

@@ -14,6 +14,9 @@ public interface IOwnImages
     /// <summary>Finds an image by a name with a tag or a digest. Returns an empty response if there is none.</summary>
     FindImageResponse Find(string reference);
 
+    /// <summary>Returns the digest of a tag that was built, loaded or set here, or <c>null</c>. Reads no file.</summary>
+    string? OwnDigestOf(string tag);
+
     /// <summary>Takes a tag out of <see cref="UnrecordedTags"/>, unless it was set again after this version.</summary>
     void MarkRecorded(string tag, long version);
 

@@ -20,7 +20,7 @@ public sealed class ImageHolds(IObjectStore store, IOwnImages own, Func<string, 
     {
         var built = own.TryPin(id) ?? throw new ControlException(409, $"the image {tag} was removed right after its build: try again");
         using var pin = built.Pin;
-        var image = $"{TagRecords.NameOf(tag)}@{built.Digest}";
+        var image = $"{ImageTags.NameOf(tag)}@{built.Digest}";
         await store.ReadAsync(cancellation);
         var warning = await keep(image, cancellation);
         if (!await TryRenewAsync(store, built.Digest, built.Platform, cancellation))

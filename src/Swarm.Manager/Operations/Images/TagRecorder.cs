@@ -32,19 +32,21 @@ public sealed class TagRecorder(IObjectStore store, INodeWorkClient client, Time
     /// <summary>Catches up on what commands could not record, and on the tags that a cleanup has removed.</summary>
     public async Task RunAsync(ConditionBoard conditions, CancellationToken cancellation)
     {
+        var cleanup = new TagCleanup(store, Search, time);
         long? done = null;
         while (true)
         {
             await Task.Delay(Interval, time, cancellation);
+            var cleanupWarning = await cleanup.DeleteDueAsync(cancellation);
             var version = own.Version;
-            if (version == done)
+            if (version == done && cleanupWarning is null)
             {
                 continue;
             }
 
             // A replica that has just started may still lack this manager's records.
             var isCurrent = store.Leadership.LeaderId is not null && store.View.Nodes.Find(nodeId) is not null;
-            var warning = await RecordAsync(cancellation);
+            var warning = await RecordAsync(cancellation) ?? cleanupWarning;
             const string remedy = "restore the quorum or this manager's connection; it keeps trying";
             conditions.Replace(Topic, warning is null ? [] : [Condition.Warning(Topic, "record", warning, remedy)]);
             done = warning is null && isCurrent ? version : null;
@@ -98,8 +100,7 @@ public sealed class TagRecorder(IObjectStore store, INodeWorkClient client, Time
         [
             .. from record in store.View.RegistryTags
             where record.NodeId == nodeId && record.Digest.Length > 0
-            let image = own.Find(record.Name)
-            where image.IsFromRegistry || DataInventory.DigestOf(image.Reference) != record.Digest
+            where own.OwnDigestOf(record.Name) != record.Digest
             select record,
         ];
 
@@ -150,7 +151,7 @@ public sealed class TagRecorder(IObjectStore store, INodeWorkClient client, Time
     /// <summary>While its command runs, a tagging may count as the latest. Afterwards, its place among others is unknown.</summary>
     private RegistryTag? AfterTagging(Tagging tagging, RegistryTag? stored, RegistryTag? wanted)
     {
-        var isOfAnother = stored is { Digest.Length: > 0 } && stored.NodeId != nodeId && stored.Digest != wanted?.Digest;
+        var isOfAnother = stored is not null && stored.NodeId != nodeId && stored.Digest != (wanted?.Digest ?? "");
         var mayBeLater = _late.TryGetValue(tagging, out var seen) && stored?.Meta.Version > seen;
         return isOfAnother && mayBeLater ? stored! with { RivalId = nodeId } : wanted;
     }

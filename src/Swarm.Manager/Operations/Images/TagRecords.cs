@@ -19,17 +19,4 @@ internal static class TagRecords
             Repository = OwnRepositories.Tags,
             Name = name,
         };
-
-    /// <summary>Returns the one spelling of a tag that engines use, such as app:latest for docker.io/library/app.</summary>
-    internal static string NameOf(string tag)
-    {
-        var path = tag.Split('/') switch
-        {
-            ["docker.io" or "index.docker.io", "library", var official] => official,
-            ["docker.io" or "index.docker.io", _, ..] parts => string.Join('/', parts[1..]),
-            ["library", var official] => official,
-            _ => tag,
-        };
-        return path.LastIndexOf(':') > path.LastIndexOf('/') ? path : path + ":latest";
-    }
 }

@@ -13,6 +13,9 @@ internal enum TagSource
 
     /// <summary>Managers have the tag from before they kept records, so only the images' creation orders them.</summary>
     Unrecorded,
+
+    /// <summary>Its manager has given the tag back to its registry. It needs a digest, or a node might run an earlier image.</summary>
+    Released,
 }
 
 /// <summary>What a tag means in the cluster.</summary>
@@ -20,6 +23,9 @@ internal enum TagSource
 /// <param name="Platform">The platform of an image of the managers.</param>
 internal sealed record TagMeaning(TagSource Source, string Image = "", Platform? Platform = null)
 {
+    /// <summary>Whether the cluster decides what the tag means, so that no outside registry may be asked.</summary>
+    internal bool IsOfCluster => Source is not (TagSource.None or TagSource.Released);
+
     /// <summary>Why no service can change to the tag now, with the remedy.</summary>
     internal string? Obstacle { get; init; }
 
@@ -35,7 +41,7 @@ internal sealed class TagResolver(IObjectStore store, ImageSearch search)
 {
     internal async Task<TagMeaning> ResolveAsync(string tag, CancellationToken cancellation)
     {
-        var (view, name) = (store.View, TagRecords.NameOf(tag));
+        var (view, name) = (store.View, ImageTags.NameOf(tag));
         if (RegistryNames.Pin(view, tag) is { } pushed)
         {
             return new(TagSource.Registry, pushed);
@@ -49,7 +55,8 @@ internal sealed class TagResolver(IObjectStore store, ImageSearch search)
         var (owner, again) = (HostOf(view, record.NodeId), $"build it again, or run `swarm tag {name} {name}`");
         if (record.RivalId.Length > 0)
         {
-            var both = $"{name} was set on both {owner} and {HostOf(view, record.RivalId)} while one of them had no leader";
+            var verb = record.Digest.Length > 0 ? "set" : "changed";
+            var both = $"{name} was {verb} on both {owner} and {HostOf(view, record.RivalId)} while one of them had no leader";
             return new(TagSource.Record) { Obstacle = $"{both}, so the later image is unknown: {again} on the manager that has it" };
         }
 
@@ -70,7 +77,8 @@ internal sealed class TagResolver(IObjectStore store, ImageSearch search)
         if (others is [var earlier, ..])
         {
             var gone = $"the last image {name} was that of {owner}, and {HostOf(view, earlier.Node.Id)} has only an earlier one";
-            return new(TagSource.None) { Obstacle = $"{gone}: {again} or `swarm rmi {name}` there" };
+            var last = record.Digest.Length > 0 ? meant : new TagMeaning(TagSource.Released);
+            return last with { Obstacle = $"{gone}: {again} or `swarm rmi {name}` there" };
         }
 
         return new(TagSource.None);

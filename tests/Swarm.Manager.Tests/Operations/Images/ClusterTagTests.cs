@@ -134,6 +134,109 @@ public sealed class ClusterTagTests
     }
 
     [Fact]
+    public async Task Records_go_when_a_manager_returns_to_the_previous_release()
+    {
+        await _m1.BuildAsync(One);
+        var cleanup = new TagCleanup(_store, _m1.Recorder.Search, _time);
+        Assert.Null(await cleanup.DeleteDueAsync(None));
+        Assert.Single(_store.View.RegistryTags);
+
+        var old = new NodeDescription { EngineVersion = "1.4.0", LimitsAccess = true };
+        await _store.CommitAsync(new StoreTransaction().Update(_store.View.Nodes.Find("m3")! with { Description = old }), None);
+        Assert.Null(await cleanup.DeleteDueAsync(None));
+        Assert.Empty(_store.View.RegistryTags);
+    }
+
+    [Fact]
+    public async Task Registry_is_not_asked_for_the_tag_of_a_demoted_manager_while_another_has_an_earlier_image()
+    {
+        await _m1.BuildAsync(One);
+        await _m2.BuildAsync(Two);
+        await DemoteAsync("m2");
+        Assert.True(await _m1.Images.PinsAsync("app", None));
+        await RefusedAsync("m1 has only an earlier one", () => _m1.PinAsync());
+
+        var running = Spec($"app:latest@{Two}");
+        Assert.Equal(running.Task.Container.Image, (await _m1.Images.PinAsync(Spec("app"), running, None)).Spec.Task.Container.Image);
+    }
+
+    [Fact]
+    public async Task Build_without_a_leader_does_not_override_a_later_removal()
+    {
+        await _m2.BuildAsync(One);
+        _m1.Link.IsCut = true;
+        _m1.Own.Build(Two);
+        Assert.NotNull(await _m1.Recorder.RecordAsync(None));
+        _m2.Own.PruneAll();
+        Assert.Null(await _m2.Recorder.RecordAsync(None));
+        _m1.Link.IsCut = false;
+        await RefusedAsync("changed on both m2 and m1", () => _m1.PinAsync());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Unused_record_goes_once_all_managers_respond_and_none_has_the_tag(bool isDemoted)
+    {
+        var cleanup = new TagCleanup(_store, _m3.Recorder.Search, _time);
+        await _m1.BuildAsync(One);
+        await _m2.BuildAsync(Two);
+        if (isDemoted)
+        {
+            await DemoteAsync("m2");
+        }
+        else
+        {
+            _m2.Own.PruneAll();
+            Assert.Null(await _m2.Recorder.RecordAsync(None));
+        }
+
+        Assert.True(await SurvivesAsync());
+        _m1.Own.PruneAll();
+        _down.Add("m1");
+        Assert.True(await SurvivesAsync());
+        _down.Clear();
+        Assert.False(await SurvivesAsync());
+
+        async Task<bool> SurvivesAsync()
+        {
+            _time.Advance(TagCleanup.Interval);
+            Assert.Null(await cleanup.DeleteDueAsync(None));
+            return TagRecords.Find(_store.View, "app:latest") is not null;
+        }
+    }
+
+    [Fact]
+    public async Task Node_finds_a_tag_without_a_leader()
+    {
+        await _m1.BuildAsync(One);
+        _m2.Link.IsCut = true;
+        var found = await _m2.Images.FindTagAsync(new("w1", NodeRole.Worker, "c"), new() { Reference = "app" }, None);
+        Assert.Equal($"app:latest@{One}", found.Reference);
+    }
+
+    [Fact]
+    public async Task Unchanged_tags_are_compared_in_memory()
+    {
+        await _m1.BuildAsync(One);
+        var before = _m1.Own.Searches;
+        Assert.Null(await _m1.Recorder.RecordAsync(None));
+        Assert.Equal(before, _m1.Own.Searches);
+    }
+
+    [Theory]
+    [InlineData("docker.io/me/app", "me/app:latest", true)]
+    [InlineData("docker.io/library/app", "app:latest", true)]
+    [InlineData("me/app:2", "me/app:latest", false)]
+    [InlineData("localhost/app", "localhost/app:latest", false)]
+    public async Task Service_keeps_its_stored_image_for_any_spelling_of_a_tag_without_a_host(string tag, string name, bool isKept)
+    {
+        var image = $"{name}@{One}";
+        await KeepAsync(image, None);
+        Assert.Equal(isKept ? image : tag, (await _m1.Images.PinAsync(Spec(tag), Spec(image), None)).Spec.Task.Container.Image);
+    }
+
+    [Fact]
     public async Task Deployment_resolves_a_tag_once()
     {
         await _m1.BuildAsync(One);
@@ -192,6 +295,12 @@ public sealed class ClusterTagTests
             Digest = digest,
         };
         return await catalog.PutManifestAsync(manifest, tag: null, cancellation);
+    }
+
+    private async Task DemoteAsync(string id)
+    {
+        var worker = _store.View.Nodes.Find(id)! with { Role = NodeRole.Worker };
+        Assert.True((await _store.CommitAsync(new StoreTransaction().Update(worker), None)).IsCommitted);
     }
 
     private Manager Add(string id)

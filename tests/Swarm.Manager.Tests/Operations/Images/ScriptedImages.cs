@@ -1,4 +1,5 @@
 using Swarm.Manager.Operations.Images;
+using Swarm.Model;
 using Swarm.Rpc.Work;
 
 namespace Swarm.Manager.Tests.Operations.Images;
@@ -14,9 +15,13 @@ internal sealed class ScriptedImages : IOwnImages
 
     public IReadOnlyDictionary<string, long> UnrecordedTags => _unrecorded;
 
+    /// <summary>How often <see cref="Find"/> was called, which reads files in a real engine.</summary>
+    internal int Searches { get; private set; }
+
     public FindImageResponse Find(string reference)
     {
-        var name = TagRecords.NameOf(reference);
+        Searches++;
+        var name = ImageTags.NameOf(reference);
         var (digest, isPulled) = reference.Split('@') is [_, var named] ? (named, false) : _tags.GetValueOrDefault(name, ("", false));
         var found = new FindImageResponse
         {
@@ -27,6 +32,8 @@ internal sealed class ScriptedImages : IOwnImages
         };
         return _digests.Contains(digest) ? found : new();
     }
+
+    public string? OwnDigestOf(string tag) => _tags.TryGetValue(tag, out var image) && !image.IsPulled ? image.Digest : null;
 
     public void MarkRecorded(string tag, long version) => _unrecorded.Remove(tag);
 
