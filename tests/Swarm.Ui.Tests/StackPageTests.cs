@@ -28,6 +28,21 @@ public sealed class StackPageTests
     }
 
     [Fact]
+    public async Task Confirmed_preview_does_not_undo_a_later_repair()
+    {
+        await DeployAsync("app:1", "first");
+        var second = await DeployAsync("app:2", "second");
+        var web = _page.Store.View.Services.FindByName("shop_web")!;
+        var repair = web.Spec with { Task = new() { Container = new() { Image = "app:repair" } } };
+        await _page.Services.UpdateAsync(web.Id, web.Meta.Version, repair, default);
+
+        const string refusal = "service shop_web has changed since";
+        Assert.Contains(refusal, (await _page.SendAsync(_page.Tokens, RollBack, $"state={second.Key}")).Text);
+        Assert.Contains(refusal, (await _page.SendAsync(_page.Tokens, RollBack)).Text);
+        Assert.Equal(2, _page.Store.View.DeploymentsOf("shop").Count);
+    }
+
+    [Fact]
     public async Task Page_says_why_a_first_deployment_cannot_be_undone()
     {
         await DeployAsync("app:1", "first");

@@ -83,6 +83,26 @@ public sealed class DeploymentTests : ProjectLab
     }
 
     [Fact]
+    public async Task Failed_release_undoes_itself_and_its_image_returns_only_on_request()
+    {
+        await BeginAsync();
+        await BuildAsync("two", "exit 3");
+        var failed = await RunAsync(Deploy(Resolve, "--detach=false", "--rollback-on-failure"));
+        Assert.Equal(1, failed.ExitCode);
+        Assert.Contains("Undoing deployment 2 of stack shop", failed.Error, StringComparison.Ordinal);
+        Assert.Contains("so name the one to undo", (await RunAsync("stack", "rollback", "shop")).Error, StringComparison.Ordinal);
+        await RefusedAsync("--allow-rejected", Resolve, "--dry-run");
+        await RefusedAsync("--allow-rejected", Resolve);
+        Assert.Contains("Would update service shop_web", await DeployAsync(Resolve, "--dry-run", "--allow-rejected"), StringComparison.Ordinal);
+
+        await BuildAsync("three", "true");
+        await ConvergeAsync(Resolve);
+        Assert.Contains("not the last one in effect", (await RunAsync("stack", "rollback", "shop", "2")).Error, StringComparison.Ordinal);
+        await OkAsync("stack", "rollback", "shop", "4");
+        Assert.Equal("one", await VersionAsync());
+    }
+
+    [Fact]
     public async Task Automatic_update_runs_the_job_first_and_does_not_repeat_a_failure()
     {
         await BeginAsync();

@@ -159,7 +159,7 @@ public sealed class ExactnessTests : DeploymentTest
         Release(UndoingItself(new Shop(2) { JobImage = SimulatedImages.FailingJob, Retries = RestartCondition.None }.Specs));
         Run(60);
         AssertMessages("1 failing.*deployment 2 of stack shop has failed");
-        Assert.Null(Begin(new Shop(1)));
+        Release(new Shop(3));
         Run(60);
         AssertMessages("1 failing", "1 resolved");
     }
