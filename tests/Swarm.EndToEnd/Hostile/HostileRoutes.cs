@@ -238,10 +238,13 @@ internal static class HostileRoutes
             """
             {"Services":[{"Spec":{"Name":"shop_web","Labels":{"com.docker.stack.namespace":"shop"},"Mode":{"Replicated":{"Replicas":0}},
             "TaskTemplate":{"ContainerSpec":{"Image":"busybox"}}},"RegistryAuth":""}],
-            "Removed":["a"],"InTheWay":["a"],"Message":"m","StopJobs":false}
+            "Removed":["a"],"InTheWay":["a"],"Message":"m","StopJobs":false,"RollbackOnFailure":false,"AllowRejected":false,
+            "Files":{"Secrets":[{"Reference":"shop_key","Content":{"Name":"shop_key","Labels":{"com.docker.stack.namespace":"shop"},"Data":"YQ=="}}],
+            "Configs":[],"Prune":false}}
             """
         ),
-        new("POST", "/swarm/stacks/shop/rollback", [], """{"To":1,"DryRun":true,"Message":"m","StopJobs":false}"""),
+        new("POST", "/swarm/stacks/shop/rollback", [], """{"To":1,"Number":2,"DryRun":true,"Message":"m","StopJobs":false}"""),
+        new("POST", "/swarm/image/hold", ["name", "id"]),
         new("GET", "/swarm/alerts", []),
         new("POST", "/swarm/alerts/add", [], """{"Receiver":"chat","Kind":"ntfy","URL":"http://127.0.0.1:1/topic"}"""),
         new("POST", "/swarm/alerts/test", [], """{"Receiver":"absent"}"""),
