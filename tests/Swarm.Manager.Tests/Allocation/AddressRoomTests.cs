@@ -1,5 +1,4 @@
 using Swarm.Manager.Control;
-using Swarm.Manager.Control;
 using Swarm.Manager.Control.Requests;
 
 namespace Swarm.Manager.Tests.Allocation;
