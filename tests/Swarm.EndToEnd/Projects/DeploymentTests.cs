@@ -93,7 +93,8 @@ public sealed class DeploymentTests : ProjectLab
         Assert.Contains("so name the one to undo", (await RunAsync("stack", "rollback", "shop")).Error, StringComparison.Ordinal);
         await RefusedAsync("--allow-rejected", Resolve, "--dry-run");
         await RefusedAsync("--allow-rejected", Resolve);
-        Assert.Contains("Would update service shop_web", await DeployAsync(Resolve, "--dry-run", "--allow-rejected"), StringComparison.Ordinal);
+        var allowed = await DeployAsync(Resolve, "--dry-run", "--allow-rejected");
+        Assert.Contains("Would update service shop_web", allowed, StringComparison.Ordinal);
 
         await BuildAsync("three", "true");
         await ConvergeAsync(Resolve);

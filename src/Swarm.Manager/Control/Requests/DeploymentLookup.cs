@@ -23,7 +23,7 @@ public static class DeploymentLookup
     internal static bool HasUndoneItself(this Deployment deployment, List<Deployment> history) =>
         deployment is { RollsBackOnFailure: true, FailedAt: not null } && deployment.RollbackIn(history) is not null;
 
-    /// <summary>Returns the latest failed deployment of a stack, unless a user has answered it by a rollback or another deployment.</summary>
+    /// <summary>Returns a stack's latest failed deployment, unless a user has answered it by a rollback or another deployment.</summary>
     internal static Deployment? OpenFailureOf(this StoreView view, string stack)
     {
         // A first deployment keeps trying, so its services speak for themselves.

@@ -1,4 +1,3 @@
-using Swarm.Manager.Features.Cron;
 using Swarm.Manager.Loops;
 using Swarm.Model;
 
@@ -88,7 +87,9 @@ internal static class RestartRules
     }
 
     private static bool ImpliesOneAttempt(ServiceSpec spec) =>
-        spec.Mode.IsJob() && CronSettings.IsScheduled(spec) && spec.Task.Restart is { Condition: RestartCondition.Any, MaxAttempts: 0 };
+        spec.Mode.IsJob()
+        && spec.Annotations.Labels.ContainsKey(CronLabel.Name)
+        && spec.Task.Restart is { Condition: RestartCondition.Any, MaxAttempts: 0 };
 
     private static bool InWindow(RestartPolicy policy, SwarmTask task, SwarmTask ended) =>
         policy.Window <= TimeSpan.Zero || EndOf(ended) - EndOf(task) < policy.Window;
