@@ -61,7 +61,7 @@ internal static class DeploymentCommands
         var message = flags.Text("message", 'm', MessageHelp);
         var stopJobs = flags.Switch("stop-jobs", null, StopJobsHelp);
         var wait = new WaitFlags(flags);
-        return new Command("STACK [NUMBER]", "Undo the last deployment of a stack", flags, ArgumentCount.Between(1, 2), async call =>
+        return new Command("STACK [NUMBER]", "Undo a deployment of a stack", flags, ArgumentCount.Between(1, 2), async call =>
         {
             var (session, stack) = (call.Session, call.Arguments[0]);
             var history = await ReadAsync(call, stack);

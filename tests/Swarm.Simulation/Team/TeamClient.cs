@@ -5,7 +5,7 @@ using Swarm.Simulation.World;
 
 namespace Swarm.Simulation.Team;
 
-/// <summary>A member of the team, who runs one command after another. Time passes and the other one acts between the calls of each.</summary>
+/// <summary>A client that runs one command after another. Between the calls of a command, time passes and the other client acts.</summary>
 internal sealed class TeamClient(string name, SimulatedCluster world, TeamWorkload team)
 {
     private readonly Operator _user = new(world);

@@ -3,7 +3,7 @@ using Swarm.Simulation.World;
 
 namespace Swarm.Simulation.Team;
 
-/// <summary>The files of a <see cref="Shop"/> as a member of a team has edited them, so that a deployment can go wrong in each way.</summary>
+/// <summary>The files of a <see cref="Shop"/> with the edits that let a deployment go wrong in each way.</summary>
 internal sealed record TeamFiles(Shop Shop)
 {
     internal const string Report = "shop_report",

@@ -126,7 +126,7 @@ internal static class Round
             Deployment = Succession.Ended(draft.Deployment, outcome, cause, draft.Now),
         };
 
-    /// <param name="observe">Gets the draft with the transitions of the earlier steps. It returns <c>null</c> if nothing has happened.</param>
+    /// <param name="observe">Sees the transitions of the earlier steps. It returns <c>null</c> if nothing has happened.</param>
     private static Draft TakeAll(Draft draft, IEnumerable<DeploymentStep> steps, Func<Draft, DeploymentStep, Observation?> observe) =>
         steps.Aggregate(draft, (current, step) => observe(current, step) is { } seen ? Take(current, step, seen) : current);
 

@@ -52,8 +52,11 @@ internal static class StepEffects
             _ => throw new ArgumentOutOfRangeException(nameof(effect)),
         };
 
-    private static string DelayOf(Service service) =>
-        $"a task that did not start within {TimeLimits.Of(service.Spec).WithProblem.TotalSeconds}s{UpdateFailure.Detail(service.Update!.WaitText)}";
+    private static string DelayOf(Service service)
+    {
+        var seconds = TimeLimits.Of(service.Spec).WithProblem.TotalSeconds;
+        return $"a task that did not start within {seconds}s{UpdateFailure.Detail(service.Update!.WaitText)}";
+    }
 
     private static Service RollingBack(Draft draft, DeploymentStep step, Service service)
     {
