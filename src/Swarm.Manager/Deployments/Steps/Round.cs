@@ -7,6 +7,9 @@ namespace Swarm.Manager.Deployments.Steps;
 /// <summary>Takes a deployment one round further, and returns what must be written for that (docs/architecture/deployments.md).</summary>
 internal static class Round
 {
+    /// <summary>A text may quote the error of a task, and those of all steps must fit into the record.</summary>
+    private const int MaxTextLength = 600;
+
     internal static Draft Of(Draft draft)
     {
         if (draft.View.HasLostItsStack(draft.Deployment))
@@ -139,7 +142,7 @@ internal static class Round
         var next = step with
         {
             State = state,
-            Text = seen.Text,
+            Text = seen.Text[..Math.Min(seen.Text.Length, MaxTextLength)],
             IsBlocked = seen.Event is StepEvent.Blocked or StepEvent.Stranded,
             IsExcused = step.IsExcused || seen.Excuses,
             HasFollowed =
