@@ -5,7 +5,7 @@ using Swarm.Store;
 namespace Swarm.Simulation.Checks;
 
 /// <summary>
-/// A job never runs two containers in one slot, nor containers of two runs, unless an operator has given up the node of one of them. The
+/// Law 29: a job never runs two containers in one slot, nor containers of two runs, unless an operator has given up the node of one. The
 /// machines say what runs. The store only says what operators have done.
 /// </summary>
 internal sealed class JobLaw(SimulatedCluster world)
