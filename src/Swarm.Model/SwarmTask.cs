@@ -188,6 +188,10 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     [Key(37)]
     public ImmutableArray<PortConfig> GuardedPorts { get; init; } = [];
 
+    /// <summary>Why the task got its node; <c>null</c> if it has none, or got it from a manager of 1.4 or earlier.</summary>
+    [Key(38)]
+    public PlacementReason? PlacementReason { get; init; }
+
     /// <summary>Whether the task owns what it writes. Older managers have said so with a label.</summary>
     [IgnoreMember]
     public bool KeepsData => IsSingle || (Slot == 1 && ServiceLabels.ContainsKey(ProjectLabels.KeepsVolumes));
