@@ -92,7 +92,7 @@ internal abstract class ControlLoop
     internal virtual void Rejected() => _marked.UnionWith(_decided);
 
     /// <summary>Lets the other keys pass the one that made the first change of a rejected batch. Returns that key, if any.</summary>
-    internal string? Postpone(TimeSpan wait)
+    internal virtual string? Postpone(TimeSpan wait)
     {
         if (_firstChanged is { } key)
         {

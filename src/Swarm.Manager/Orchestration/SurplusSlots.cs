@@ -2,8 +2,8 @@ using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Manager.Orchestration.Slots;
-using Swarm.Manager.Scheduling;
-using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Scheduling.Ranking;
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 
 namespace Swarm.Manager.Orchestration;

@@ -5,7 +5,7 @@ using Swarm.Manager.Allocation;
 using Swarm.Manager.Orchestration;
 using Swarm.Manager.Orchestration.Reaping;
 using Swarm.Manager.Scheduling;
-using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 using Swarm.Store;
 

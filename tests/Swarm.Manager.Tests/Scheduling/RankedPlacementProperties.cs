@@ -2,6 +2,8 @@ using CsCheck;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Scheduling;
 using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Scheduling.Ranking;
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 
 namespace Swarm.Manager.Tests.Scheduling;

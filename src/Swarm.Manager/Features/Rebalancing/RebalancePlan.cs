@@ -1,7 +1,9 @@
 using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Scheduling;
 using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Scheduling.Planning;
+using Swarm.Manager.Scheduling.Ranking;
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -43,18 +45,9 @@ internal static class RebalancePlan
         return [.. Moves(NextOf(view, service), movable, NodesOf(view), now).Take(limit)];
     }
 
-    /// <summary>Returns the nodes with the scheduler's claims, because it would send no replacement into claimed room.</summary>
-    internal static Dictionary<string, NodeInfo> NodesOf(StoreView view)
-    {
-        var (nodes, claims) = (view.Nodes.ToDictionary(node => node.Id, node => NodeInfo.Of(view, node)), new RoomClaims());
-        var claimants = ExpectedTasks.On(view, nodes.Values).Concat(TiedTasks(view, nodes).Where(task => task.KeptPlace is null));
-        foreach (var task in claimants.Where(task => nodes.ContainsKey(task.NodeId)))
-        {
-            claims.Add(view, task, nodes[task.NodeId]);
-        }
-
-        return nodes;
-    }
+    /// <summary>Returns the nodes as the scheduler's next plan leaves them, because it would send no replacement into claimed room.</summary>
+    internal static Dictionary<string, NodeInfo> NodesOf(StoreView view) =>
+        Planner.Outcome(Snapshot.Of(view)).Nodes.ToDictionary(node => node.Id, node => node.Fork());
 
     /// <summary>Returns the tasks that wait for their only node, with its id.</summary>
     internal static List<SwarmTask> TiedTasks(StoreView view, Dictionary<string, NodeInfo> nodes) =>

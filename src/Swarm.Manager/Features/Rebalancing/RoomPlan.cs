@@ -1,7 +1,9 @@
 using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Scheduling;
 using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Scheduling.Planning;
+using Swarm.Manager.Scheduling.Ranking;
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Store;
@@ -44,7 +46,7 @@ internal sealed class RoomPlan
     {
         var what = $"a task of service {waiting.ServiceName} waits for room on node {node.Node.Description.Hostname}";
         var predecessor = NodeHealth.AwaitedPredecessorOf(_view, waiting);
-        var later = RoomClaims.AfterDepartures(_view, node).Without(task => task.Id == predecessor?.Id || IsSetAsideFor(waiting, task));
+        var later = Claims.AfterDepartures(_view, node).Without(task => task.Id == predecessor?.Id, hold => IsFor(waiting, hold));
         var movable = later.Tasks.Where(task => task.Id != waiting.PredecessorId && mayMove(task) && CanLeave(task)).ToList();
         if (Search(later, movable, new(new(waiting))) is not { } moves)
         {
@@ -109,8 +111,7 @@ internal sealed class RoomPlan
         return target is null ? null : new(task with { MakesRoom = true }, target.Id);
     }
 
-    private static bool IsSetAsideFor(SwarmTask waiting, SwarmTask onNode) =>
-        KeptPlaces.IsPlaceholder(onNode) && (onNode.ServiceId, onNode.Slot) == (waiting.ServiceId, waiting.Slot);
+    private static bool IsFor(SwarmTask waiting, Hold hold) => (hold.Task.ServiceId, hold.Task.Slot) == (waiting.ServiceId, waiting.Slot);
 
     private void TakeBack(List<TaskMove> moves) => moves.ForEach(move => _nodes[move.ToNodeId].Remove(move.Task.Id));
 

@@ -1,8 +1,9 @@
 using Swarm.Manager.Features.Rebalancing;
 using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
-using Swarm.Manager.Scheduling;
 using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Scheduling.Planning;
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 using Swarm.Rpc.Work;
 using Swarm.Store;
@@ -31,20 +32,32 @@ internal sealed class PlacementRisks(StoreView view)
     /// <summary>First replicas get room before all others, so the scheduler need only be asked about those.</summary>
     private List<Finding> WithoutMargin(List<Replicas> all)
     {
-        var scheduler = new Lazy<SchedulingLoop>(() => SchedulingLoop.ForTrials(view));
+        var table = new Lazy<NodeTable>(() => new TableFollower(view).Table);
         return
         [
             .. from replicas in all
             where replicas.AreOnOneNode && FailsOver(replicas.Tasks[0])
             group ReplacementOf(replicas.Tasks[0]) by replicas.Tasks[0].NodeId into lost
             let node = _nodes[lost.Key].Node
-            from task in scheduler.Value.UnplacedWithout(node, [.. lost], view)
+            from task in UnplacedWithout(node, lost, table.Value)
             select Finding.Warning(
                 Topic,
                 $"service {task.ServiceName} would have no task if node {node.Description.Hostname} were lost: no other node has room",
                 "add a node, or lower reservations or replicas; swarm top shows what is reserved"
             ),
         ];
+    }
+
+    /// <summary>Leaves out the tasks that wait already, because the loss of a node gives them no room.</summary>
+    private IEnumerable<SwarmTask> UnplacedWithout(Node node, IEnumerable<SwarmTask> replacements, NodeTable table)
+    {
+        table.Set(node with { Status = new() { State = NodeState.Down } });
+        var plan = Planner.Plan(new(view, view.Now, table, WaitingGroup.Of(replacements)), int.MaxValue);
+        table.Set(node);
+        return from wait in plan.Decisions.OfType<Decision.Wait>()
+            where wait.Reason.Obstacle != TaskObstacle.Dependency
+            orderby wait.Task.ServiceName
+            select wait.Task;
     }
 
     /// <summary>Returns whether the task needs room, and needs nothing else, to run on another node.</summary>

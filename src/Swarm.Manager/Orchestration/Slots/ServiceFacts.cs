@@ -2,6 +2,7 @@ using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Orchestration.Restart;
 using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 using Swarm.Store;
 

@@ -1,5 +1,6 @@
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 using Swarm.Store;
 

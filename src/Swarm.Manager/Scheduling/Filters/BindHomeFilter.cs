@@ -1,8 +1,13 @@
+using Swarm.Manager.Scheduling.State;
+using Swarm.Model;
+
 namespace Swarm.Manager.Scheduling.Filters;
 
 /// <summary>Accepts only the node that has the data of a task's bind mount.</summary>
 internal sealed class BindHomeFilter : INodeFilter
 {
+    public NodeRefusals Refusal => NodeRefusals.Data;
+
     public bool AppliesTo(TaskNeeds needs) => needs.Home is not null;
 
     public bool Accepts(TaskNeeds needs, NodeInfo node) => needs.Home!.Node.Id == node.Id;

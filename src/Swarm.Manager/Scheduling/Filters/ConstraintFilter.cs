@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 
 namespace Swarm.Manager.Scheduling.Filters;
@@ -6,6 +7,8 @@ namespace Swarm.Manager.Scheduling.Filters;
 /// <summary>Accepts nodes that satisfy all placement constraints.</summary>
 internal sealed class ConstraintFilter : INodeFilter
 {
+    public NodeRefusals Refusal => NodeRefusals.Constraint;
+
     // Constraints that cannot be parsed (null) apply too: no node satisfies them.
     public bool AppliesTo(TaskNeeds needs) => needs.Constraints is not { IsEmpty: true };
 

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using Swarm.Manager.Scheduling.State;
+using Swarm.Model;
 
 namespace Swarm.Manager.Scheduling.Filters;
 
@@ -24,14 +26,17 @@ internal sealed class FilterPipeline(TaskNeeds needs, Func<INodeFilter, bool>? i
     private readonly INodeFilter[] _filters = [.. All.Where(filter => filter.AppliesTo(needs) && includes?.Invoke(filter) != false)];
 
     /// <summary>Returns the filters that say where a task belongs, whatever the state and the load of the nodes are.</summary>
-    internal static FilterPipeline OfPlacement(Model.SwarmTask task) =>
+    internal static FilterPipeline OfPlacement(SwarmTask task) =>
         new(new TaskNeeds(task), filter => filter is ConstraintFilter or PlatformFilter);
 
     /// <summary>Returns the filters that other services' tasks can make fail.</summary>
-    internal static FilterPipeline OfRoom(Model.SwarmTask task) =>
+    internal static FilterPipeline OfRoom(SwarmTask task) =>
         new(new TaskNeeds(task), filter => filter is ResourceFilter or HostPortFilter);
 
     internal bool Accepts(NodeInfo node) => FirstRefusal(node) < 0;
+
+    /// <summary>Returns the reason of the first filter that rejects the node, if one does.</summary>
+    internal NodeRefusals RefusalOf(NodeInfo node) => FirstRefusal(node) is >= 0 and var first ? _filters[first].Refusal : NodeRefusals.None;
 
     /// <summary>
     /// Explains why none of <paramref name="nodes"/> accepts the task, in Docker's words. The most frequent reason
@@ -55,8 +60,8 @@ internal sealed class FilterPipeline(TaskNeeds needs, Func<INodeFilter, bool>? i
         {
             { Home: { } home } => $": {home.Explain()}",
             _ when needs.Awaited.MinBy(data => data.NodeId.Length) is { } data => $": the task waits for {data.Reference}; {data.Remedy}",
-            _ when needs.Task.ServiceLabels.GetValueOrDefault(Model.ProjectLabels.Node) is { } node =>
-                $": its project is kept on node {Model.TerminalText.Printable(node)}; `swarm stack deploy --node NODE` moves it",
+            _ when needs.Task.ServiceLabels.GetValueOrDefault(ProjectLabels.Node) is { } node =>
+                $": its project is kept on node {TerminalText.Printable(node)}; `swarm stack deploy --node NODE` moves it",
             _ => UnmetConstraint(nodes),
         };
         return text.Length == 0 ? "no suitable node" : $"no suitable node ({text}){cause}";

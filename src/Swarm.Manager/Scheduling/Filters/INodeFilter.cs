@@ -1,8 +1,13 @@
+using Swarm.Manager.Scheduling.State;
+using Swarm.Model;
+
 namespace Swarm.Manager.Scheduling.Filters;
 
 /// <summary>Decides by one criterion whether a node can run a task.</summary>
 internal interface INodeFilter
 {
+    NodeRefusals Refusal { get; }
+
     /// <summary>Returns whether this filter applies to the task. If not, all nodes pass.</summary>
     bool AppliesTo(TaskNeeds needs);
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 
 namespace Swarm.Manager.Scheduling.Filters;
@@ -6,6 +7,8 @@ namespace Swarm.Manager.Scheduling.Filters;
 /// <summary>Accepts nodes for whose platform the image exists. If no platforms are known, all nodes may try.</summary>
 internal sealed class PlatformFilter : INodeFilter
 {
+    public NodeRefusals Refusal => NodeRefusals.Platform;
+
     public bool AppliesTo(TaskNeeds needs) =>
         !needs.Task.Spec.Placement.Platforms.IsDefaultOrEmpty || !needs.Task.Spec.Placement.ImagePlatforms.IsDefaultOrEmpty;
 

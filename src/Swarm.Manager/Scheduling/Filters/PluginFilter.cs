@@ -1,3 +1,4 @@
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 
 namespace Swarm.Manager.Scheduling.Filters;
@@ -8,6 +9,8 @@ namespace Swarm.Manager.Scheduling.Filters;
 /// </summary>
 internal sealed class PluginFilter : INodeFilter
 {
+    public NodeRefusals Refusal => NodeRefusals.Plugin;
+
     public bool AppliesTo(TaskNeeds needs) => !needs.Drivers.IsEmpty;
 
     public bool Accepts(TaskNeeds needs, NodeInfo node)

@@ -1,3 +1,4 @@
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 
 namespace Swarm.Manager.Scheduling.Filters;
@@ -5,6 +6,8 @@ namespace Swarm.Manager.Scheduling.Filters;
 /// <summary>Accepts nodes that are ready and active.</summary>
 internal sealed class ReadyFilter : INodeFilter
 {
+    public NodeRefusals Refusal => NodeRefusals.Unavailable;
+
     public bool AppliesTo(TaskNeeds needs) => true;
 
     public bool Accepts(TaskNeeds needs, NodeInfo node) =>

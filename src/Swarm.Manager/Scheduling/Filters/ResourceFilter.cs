@@ -1,8 +1,13 @@
+using Swarm.Manager.Scheduling.State;
+using Swarm.Model;
+
 namespace Swarm.Manager.Scheduling.Filters;
 
 /// <summary>Accepts nodes with enough free resources for the task's reservations.</summary>
 internal sealed class ResourceFilter : INodeFilter
 {
+    public NodeRefusals Refusal => NodeRefusals.Resources;
+
     public bool AppliesTo(TaskNeeds needs) => needs.Reservations is not { NanoCpus: 0, MemoryBytes: 0, Generic.IsDefaultOrEmpty: true };
 
     public bool Accepts(TaskNeeds needs, NodeInfo node)

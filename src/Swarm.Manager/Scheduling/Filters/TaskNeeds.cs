@@ -32,6 +32,9 @@ internal sealed record TaskNeeds(SwarmTask Task)
     /// <summary>The task's data from before a restore. It runs only where that has been found.</summary>
     internal ImmutableArray<AwaitedData> Awaited { get; private init; } = [];
 
+    /// <summary>Whether the task must run with data that the cluster cannot move.</summary>
+    internal bool HasFixedData => Home is not null || !Awaited.IsEmpty;
+
     /// <summary>Returns the needs of this very task, which include the node with its data.</summary>
     internal static TaskNeeds Of(StoreView view, SwarmTask task) =>
         new(task) { Home = BindHome.Of(view, task), Awaited = AwaitedBy(view, task) };

@@ -1,4 +1,5 @@
 using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 using Swarm.Model.Templates;
 using Swarm.Store;

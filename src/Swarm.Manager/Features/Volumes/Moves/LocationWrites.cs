@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Swarm.Manager.Scheduling;
+using Swarm.Manager.Scheduling.Planning;
 using Swarm.Model;
 using Swarm.Store;
 

@@ -1,5 +1,6 @@
-using Swarm.Manager.Scheduling;
 using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Scheduling.Ranking;
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 
 namespace Swarm.Manager.Features.Volumes.Moves;
@@ -62,9 +63,8 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
             return best?.First().Node;
         }
 
-        return new Spread(user, NodeBranches.Of([.. best], user.Spec.Placement.SpreadOver), FilterPipeline.OfPlacement(user), now)
-            .Best
-            ?.Node;
+        var spread = new Spread(user, NodeBranches.Of([.. best], user.Spec.Placement.SpreadOver), FilterPipeline.OfPlacement(user), now);
+        return map.View.Nodes.Find(spread.BestId ?? "");
 
         long SizeOn(string id) =>
             group.Volumes.Where(volume => volume.NodeId == id && volume.Doubt == VolumeDoubt.None).Sum(volume => volume.Size + 1);
@@ -90,7 +90,7 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
         }
 
         // The tasks are added one by one to a copy of the node, so that they must fit together.
-        var trial = node.Without(task => group.Users.Any(user => (task.ServiceId, task.Slot) == (user.ServiceId, user.Slot)));
+        var trial = node.Without(IsOfGroup, hold => IsOfGroup(hold.Task));
         trial.Node = node.Node with { Status = node.Node.Status with { State = NodeState.Ready } };
         foreach (var user in group.Users.Select(AsAssigned))
         {
@@ -104,6 +104,8 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
         }
 
         return null;
+
+        bool IsOfGroup(SwarmTask task) => group.Users.Any(user => (task.ServiceId, task.Slot) == (user.ServiceId, user.Slot));
     }
 
     /// <summary>Counts tasks on the node that they will move to.</summary>

@@ -1,6 +1,6 @@
 using Swarm.Model;
 
-namespace Swarm.Manager.Scheduling.Filters;
+namespace Swarm.Manager.Scheduling.State;
 
 /// <summary>
 /// Tracks recent task failures on a node. Rebuilt from the tasks in the store, so that a new leader has the same

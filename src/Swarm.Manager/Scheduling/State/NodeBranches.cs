@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 
-namespace Swarm.Manager.Scheduling;
+namespace Swarm.Manager.Scheduling.State;
 
 /// <summary>
 /// A tree of nodes grouped by their values for the placement preferences, outermost first. Inner levels contain

@@ -1,41 +1,42 @@
-using Swarm.Manager.Scheduling.Filters;
+using System.Diagnostics.CodeAnalysis;
 using Swarm.Model;
 
-namespace Swarm.Manager.Scheduling;
+namespace Swarm.Manager.Scheduling.State;
 
 /// <summary>Identifies tasks that wait for a node together.</summary>
 /// <param name="NodeId">The node of a global service's task, which is known from the start; otherwise empty.</param>
-internal readonly record struct GroupKey(string ServiceId, long SpecVersion, string NodeId)
+internal readonly record struct GroupKey(string ServiceId, long SpecVersion, string NodeId) : IComparable<GroupKey>
 {
     internal static GroupKey Of(SwarmTask task) => new(task.ServiceId, task.SpecVersion, task.NodeId);
 
-    public override string ToString() => $"{ServiceId}\0{SpecVersion}\0{NodeId}";
+    public int CompareTo(GroupKey other) =>
+        string.CompareOrdinal(ServiceId, other.ServiceId) switch
+        {
+            not 0 and var byService => byService,
+            _ when SpecVersion != other.SpecVersion => SpecVersion.CompareTo(other.SpecVersion),
+            _ => string.CompareOrdinal(NodeId, other.NodeId),
+        };
 }
 
 /// <summary>Tasks of one service and spec that have no node yet, ordered by slot.</summary>
-internal sealed class WaitingGroup(GroupKey key)
+internal sealed class WaitingGroup(GroupKey key, IEnumerable<SwarmTask> tasks)
 {
-    private readonly SortedSet<SwarmTask> _tasks = new(BySlot.Instance);
+    private readonly SortedSet<SwarmTask> _tasks = new(tasks, BySlot.Instance);
 
     internal GroupKey Key { get; } = key;
-
-    /// <summary>The key with which the loop marks the group.</summary>
-    internal string Mark { get; } = key.ToString();
 
     /// <summary>The tasks as last committed.</summary>
     internal IReadOnlyCollection<SwarmTask> Tasks => _tasks;
 
-    /// <summary>The filters that no node passed in the last attempt, or <c>null</c> if all tasks got a node.</summary>
-    internal FilterPipeline? UnmetFilters { get; set; }
+    internal SwarmTask First => _tasks.Min!;
 
-    /// <summary>Is set when the group queues for its turns.</summary>
-    internal PossibleNodes? Nodes { get; set; }
+    /// <summary>Returns whether the task waits for the scheduler.</summary>
+    internal static bool Takes([NotNullWhen(true)] SwarmTask? task) =>
+        task is { Status.State: TaskState.Pending, DesiredState: <= TaskState.Running };
 
-    /// <summary>Whether a task may take the room of an earlier one of its slot. Is set whenever the group has been marked.</summary>
-    internal bool HasReplacements { get; set; }
-
-    /// <summary>The plan for the remaining tasks after a batch was full. Valid while the nodes are unchanged.</summary>
-    internal (Spread Spread, long NodesVersion)? Plan { get; set; }
+    /// <summary>Returns the groups of some tasks, in the order of their keys.</summary>
+    internal static List<WaitingGroup> Of(IEnumerable<SwarmTask> tasks) =>
+        [.. tasks.GroupBy(GroupKey.Of).OrderBy(same => same.Key).Select(same => new WaitingGroup(same.Key, same))];
 
     /// <summary>Adds or updates a task.</summary>
     internal void Set(SwarmTask task)

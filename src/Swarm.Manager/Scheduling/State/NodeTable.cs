@@ -1,12 +1,9 @@
 using System.Collections.Immutable;
-using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 
-namespace Swarm.Manager.Scheduling;
+namespace Swarm.Manager.Scheduling.State;
 
-/// <summary>
-/// The scheduler's view of all nodes, and the orders in which it considers them. Owned by the scheduling loop.
-/// </summary>
+/// <summary>The scheduler's view of all nodes, and the orders in which it considers them. Only commits change it.</summary>
 internal sealed class NodeTable
 {
     private readonly Dictionary<string, NodeInfo> _nodes = new(StringComparer.Ordinal);
@@ -25,13 +22,6 @@ internal sealed class NodeTable
     /// <summary>All nodes, ordered by id.</summary>
     internal IReadOnlyList<NodeInfo> All => _all ??= [.. _nodes.Values.OrderBy(node => node.Id, StringComparer.Ordinal)];
 
-    internal void Clear()
-    {
-        _nodes.Clear();
-        _orders.Clear();
-        ClearCaches();
-    }
-
     internal NodeInfo? Find(string id) => _nodes.GetValueOrDefault(id);
 
     /// <summary>Adds a node without tasks, or updates its record. Returns the node if it is new.</summary>
@@ -39,10 +29,9 @@ internal sealed class NodeTable
     {
         if (_nodes.TryGetValue(node.Id, out var known))
         {
-            if (
-                known.Node.Spec.Annotations.Labels != node.Spec.Annotations.Labels
-                || known.Node.Description.EngineLabels != node.Description.EngineLabels
-            )
+            var hasOtherLabels = known.Node.Spec.Annotations.Labels != node.Spec.Annotations.Labels;
+            var hasOtherEngineLabels = known.Node.Description.EngineLabels != node.Description.EngineLabels;
+            if (hasOtherLabels || hasOtherEngineLabels)
             {
                 _branches.Clear();
             }
@@ -116,16 +105,5 @@ internal sealed class NodeTable
         {
             order.MarkChanged(node);
         }
-    }
-
-    /// <summary>Returns the candidates for a task. Tasks of global services already have a node, so only that one is checked.</summary>
-    internal IReadOnlyList<NodeInfo> CandidatesFor(SwarmTask task)
-    {
-        if (task.NodeId.Length == 0)
-        {
-            return All;
-        }
-
-        return Find(task.NodeId) is { } node ? [node] : [];
     }
 }

@@ -1,7 +1,6 @@
-using Swarm.Manager.Scheduling.Filters;
 using Swarm.Model;
 
-namespace Swarm.Manager.Scheduling;
+namespace Swarm.Manager.Scheduling.State;
 
 /// <summary>Selects the resources that determine the load of a node: those that the task itself reserves.</summary>
 internal readonly record struct LoadKind(bool Cpus, bool Memory)

@@ -2,11 +2,11 @@ using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Orchestration.Restart;
 using Swarm.Manager.Orchestration.Slots;
-using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Scheduling;
+namespace Swarm.Manager.Scheduling.Planning;
 
 /// <summary>Finds the tasks that a certain node is about to get, so that the scheduler does not fill it before they exist.</summary>
 internal static class ExpectedTasks

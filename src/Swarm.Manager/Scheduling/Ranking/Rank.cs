@@ -1,8 +1,8 @@
 using System.Globalization;
-using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 
-namespace Swarm.Manager.Scheduling;
+namespace Swarm.Manager.Scheduling.Ranking;
 
 /// <summary>
 /// Measures how crowded a node is for a task; lower is better. A task is added where the rank is lowest, removed where it is highest, and
@@ -36,30 +36,53 @@ internal readonly record struct Rank(Doubt Doubt, int[] OfBranches, int OfServic
     /// <summary>Returns the rank one level further out, for a branch with that many tasks of the service.</summary>
     internal Rank Within(int tasks) => this with { OfBranches = [tasks, .. OfBranches] };
 
-    internal bool SpreadsBetterThan(Rank other) => CompareSpread(other) < 0;
+    internal bool SpreadsBetterThan(Rank other) =>
+        FirstOtherBranch(other) is >= 0 and var level ? OfBranches[level] < other.OfBranches[level] : OfService < other.OfService;
 
-    public int CompareTo(Rank other) =>
-        CompareSpread(other) switch
+    public int CompareTo(Rank other)
+    {
+        var (criterion, value, otherValue) = DifferenceFrom(other);
+        return criterion == PlacementCriterion.Tie ? string.CompareOrdinal(NodeId, other.NodeId) : value - otherValue;
+    }
+
+    /// <summary>Returns why this rank is better than the rival's.</summary>
+    internal PlacementReason Against(Rank rival)
+    {
+        var (criterion, value, rivalValue) = DifferenceFrom(rival);
+        return new()
         {
-            _ when Doubt != other.Doubt => Doubt - other.Doubt,
-            not 0 and var spread => spread,
-            _ when Seeded != other.Seeded => Seeded - other.Seeded,
-            _ when Load != other.Load => Load.CompareTo(other.Load),
-            _ when Active != other.Active => Active - other.Active,
-            _ => string.CompareOrdinal(NodeId, other.NodeId),
+            Criterion = criterion,
+            Rival = PlacementReason.ChecksumOf(rival.NodeId),
+            Value = value,
+            RivalValue = rivalValue,
+            Preference = criterion == PlacementCriterion.Branch ? FirstOtherBranch(rival) : 0,
+        };
+    }
+
+    /// <summary>Returns the first part in which the ranks differ, with both values.</summary>
+    private (PlacementCriterion Criterion, int Value, int Other) DifferenceFrom(in Rank other) =>
+        FirstOtherBranch(other) switch
+        {
+            _ when Doubt != other.Doubt => (PlacementCriterion.Health, (int)Doubt, (int)other.Doubt),
+            >= 0 and var level => (PlacementCriterion.Branch, OfBranches[level], other.OfBranches[level]),
+            _ when OfService != other.OfService => (PlacementCriterion.Replicas, OfService, other.OfService),
+            _ when Seeded != other.Seeded => (PlacementCriterion.Seed, Seeded, other.Seeded),
+            _ when Load != other.Load => (PlacementCriterion.Load, Load, other.Load),
+            _ when Active != other.Active => (PlacementCriterion.Tasks, Active, other.Active),
+            _ => (PlacementCriterion.Tie, 0, 0),
         };
 
-    private int CompareSpread(in Rank other)
+    private int FirstOtherBranch(in Rank other)
     {
         for (var level = 0; level < OfBranches.Length; level++)
         {
             if (OfBranches[level] != other.OfBranches[level])
             {
-                return OfBranches[level] - other.OfBranches[level];
+                return level;
             }
         }
 
-        return OfService - other.OfService;
+        return -1;
     }
 
     private static int SeededOf(NodeInfo node, SwarmTask task) =>

@@ -1,7 +1,7 @@
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Scheduling;
+namespace Swarm.Manager.Scheduling.Planning;
 
 /// <summary>Finds stop-first successors that wait in a circle for the host ports of each other's predecessors on one node.</summary>
 internal static class PortSwap

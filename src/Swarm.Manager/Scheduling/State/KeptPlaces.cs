@@ -2,11 +2,11 @@ using Swarm.Manager.Allocation;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Scheduling.Filters;
+namespace Swarm.Manager.Scheduling.State;
 
 /// <summary>
 /// Reads from the store which room a slot keeps between two tasks. A task that has ended keeps it until the orchestrator has decided on
-/// its slot. Its replacement then has a <see cref="KeptPlace"/>. On a <see cref="NodeInfo"/>, a placeholder takes up that room.
+/// its slot. Its replacement then has a <see cref="KeptPlace"/>. On a <see cref="NodeInfo"/>, a <see cref="Hold"/> takes up that room.
 /// </summary>
 internal static class KeptPlaces
 {
@@ -26,11 +26,11 @@ internal static class KeptPlaces
             _ => task.Status.State.IsTerminal() && NeedsRoom(task),
         };
 
-    internal static IEnumerable<SwarmTask> On(StoreView view, string nodeId) =>
-        view.Tasks.In(ByNode)[nodeId].Select(task => Of(view, task)).OfType<SwarmTask>();
+    internal static IEnumerable<Hold> On(StoreView view, string nodeId) =>
+        view.Tasks.In(ByNode)[nodeId].Select(task => Of(view, task)).OfType<Hold>();
 
-    /// <summary>Returns the placeholder for the room that the task keeps. A successor that has failed keeps none.</summary>
-    internal static SwarmTask? Of(StoreView view, SwarmTask task)
+    /// <summary>Returns the room that the task keeps. A successor that has failed keeps none.</summary>
+    internal static Hold? Of(StoreView view, SwarmTask task)
     {
         if (!MayKeep(task))
         {
@@ -50,17 +50,11 @@ internal static class KeptPlaces
             place = new() { NodeId = place.NodeId };
         }
 
-        return task with
-        {
-            Id = $"room of {task.Id}",
-            NodeId = place.NodeId,
-            KeptPlace = place,
-            Spec = task.Spec with { Reservations = place.Reservations },
-            AssignedGeneric = place.Generic,
-            DesiredState = TaskState.Shutdown,
-            Status = new() { State = TaskState.New, HostPorts = place.HostPorts },
-        };
+        return new(HoldKind.KeptPlace, task, place);
     }
+
+    /// <summary>Returns the place to which a waiting task can return, once the earlier task of its slot has left it.</summary>
+    internal static Hold? VacantFor(StoreView view, SwarmTask task) => Of(view, task) is { IsVacant: true } hold ? hold : null;
 
     /// <summary>Returns the only other task on which the result of <see cref="Of"/> depends.</summary>
     internal static string EarlierIdOf(SwarmTask task) => task.Status.State.IsTerminal() ? task.PredecessorId : task.KeptPlace!.TaskId;
@@ -89,9 +83,6 @@ internal static class KeptPlaces
             && needs.Generic.SequenceEqual(had.Generic)
             && task.Status.HostPorts.All(port => port.PublishedPort == 0 || IsIn(place.HostPorts, port));
     }
-
-    /// <summary>A placeholder without a <see cref="KeptPlace"/> is one of the scheduler's claims.</summary>
-    internal static bool IsPlaceholder(SwarmTask onNode) => onNode.Status.State == TaskState.New;
 
     /// <summary>Returns a new task with the host ports that the allocator will give it.</summary>
     internal static SwarmTask WithPorts(StoreView view, SwarmTask task) =>

@@ -1,10 +1,11 @@
 using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 using Swarm.Store;
 
-namespace Swarm.Manager.Scheduling;
+namespace Swarm.Manager.Scheduling.Planning;
 
 /// <summary>The nodes on which tasks with the same needs could run, if all nodes were available and empty.</summary>
 internal sealed class PossibleNodes

@@ -1,7 +1,8 @@
 using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 
-namespace Swarm.Manager.Scheduling;
+namespace Swarm.Manager.Scheduling.Ranking;
 
 /// <summary>Ranks the nodes for one service while a plan removes and moves its tasks. It changes the nodes that it is given.</summary>
 internal sealed class Layout

@@ -1,0 +1,65 @@
+using Swarm.Manager.Scheduling.Filters;
+using Swarm.Manager.Scheduling.Ranking;
+using Swarm.Manager.Scheduling.State;
+using Swarm.Model;
+
+namespace Swarm.Manager.Scheduling.Planning;
+
+/// <summary>Places tasks that have neither data nor an earlier task. Only ranks decide for them, so the nodes are ranked once for all.</summary>
+internal static class AlikeTasks
+{
+    /// <param name="first">It represents all, because host ports differ within a group only if the node chooses them.</param>
+    internal static void Place(Draft draft, Turn turn, IEnumerable<SwarmTask> due, SwarmTask first)
+    {
+        var filters = new FilterPipeline(new(first));
+        var spread = draft.CachedSpreadOf(turn.Group);
+        var expected = turn.IsForFirstReplica ? 1 : Math.Min(turn.Group.Tasks.Count, draft.FreeWrites);
+        var unused = new Queue<NodeInfo>(spread is null ? UnusedNodes(draft, first, filters, expected + 1) : []);
+        WaitReason? lack = null;
+        foreach (var task in due)
+        {
+            if (!draft.TryToFit(1))
+            {
+                draft.PassOn(turn.Group, spread);
+                return;
+            }
+
+            // The reason needs a rival, so the last unused node is ranked among all.
+            if (unused.TryDequeue(out var node) && unused.TryPeek(out var rival))
+            {
+                var reason = Rank.Of(node, task, draft.Now).Against(Rank.Of(rival, task, draft.Now));
+                draft.Add(new Decision.Assign(node.Assigned(task), [], reason));
+                continue;
+            }
+
+            spread ??= new Spread(first, BranchesFor(draft, first), filters, draft.Now, draft.Current);
+            if (spread.BestId is { } best)
+            {
+                spread.Placed(draft.Add(new Decision.Assign(draft.Find(best)!.Assigned(task), [], spread.Reason)));
+                continue;
+            }
+
+            lack ??= WaitReason.NoNode(filters.Explain([.. draft.CandidatesFor(first)]));
+            draft.Add(new Decision.Wait(task, lack, LosesPlace: false, draft.WakeFor(WakeOn.Room)));
+        }
+    }
+
+    /// <summary>Returns the best nodes without a task of the service. They rank before all others, in one order for every service.</summary>
+    private static List<NodeInfo> UnusedNodes(Draft draft, SwarmTask task, FilterPipeline filters, int limit)
+    {
+        var hasPreferences = !task.Spec.Placement.SpreadOver.IsDefaultOrEmpty;
+        if (hasPreferences || task.NodeId.Length > 0)
+        {
+            return [];
+        }
+
+        return draft
+            .OrderBy(LoadKind.Of(task.Spec.Reservations))
+            .First(limit, node => node.ActiveOf(task.ServiceId) == 0 && !node.IsFaulty(task, draft.Now) && filters.Accepts(node));
+    }
+
+    private static NodeBranches BranchesFor(Draft draft, SwarmTask task) =>
+        task.NodeId.Length == 0
+            ? draft.Snapshot.Nodes.By(task.Spec.Placement.SpreadOver)
+            : NodeBranches.Of([.. draft.CandidatesFor(task)], task.Spec.Placement.SpreadOver);
+}
