@@ -23,7 +23,8 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
         while (true)
         {
             using var watch = store.Watch();
-            var names = Unlocated(new VolumeMap(watch.Start)).Select(claim => claim.Name).Except(postponed).Take(ClaimsAtOnce).ToList();
+            var claims = UnlocatedClaims.Of(new VolumeMap(watch.Start));
+            var names = claims.Select(claim => claim.Name).Except(postponed).Take(ClaimsAtOnce).ToList();
             if (names.Count == 0)
             {
                 var limit = postponed.Count > 0 ? RetryDelay : Timeout.InfiniteTimeSpan;
@@ -35,7 +36,7 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
             var survey = await nodes.SurveyAsync(new CopyQuery { Names = [.. names], Measures = true }, leading);
             var map = new VolumeMap(store.View);
             var writes = new LocationWrites(map);
-            foreach (var (task, name) in Unlocated(map).Where(claim => names.Contains(claim.Name)))
+            foreach (var (task, name) in UnlocatedClaims.Of(map).Where(claim => names.Contains(claim.Name)))
             {
                 var location = new VolumeSearch(map, task, name, survey).Decide();
                 writes.Add(task, name, location);
@@ -60,39 +61,4 @@ internal sealed class VolumeLocator(IObjectStore store, VolumeNodes nodes, TimeP
 
     private static (TaskState? Desired, bool HasStarted) StepOf(SwarmTask? task) =>
         (task?.DesiredState, task?.Status.Container is not null);
-
-    /// <summary>Returns at most one claim for each name. Tasks that have a node come first, since they show where the data is.</summary>
-    private static IEnumerable<(SwarmTask Task, string Name)> Unlocated(VolumeMap map) =>
-        (
-            from task in map.View.Tasks.In(VolumeMap.Mounters)
-            where VolumeMap.IsActive(task)
-            // The last tasks of a service that was scaled to 0 may have shared their volumes.
-            where map.View.Services.Find(task.ServiceId)?.Spec is not { Mode: ServiceMode.Replicated, Replicas: 0 }
-            from claim in map.ClaimsOf(task)
-            group task by (task.ServiceId, claim.Name) into rivals
-            let placed = rivals.Where(task => task.NodeId.Length > 0).DistinctBy(task => task.NodeId).ToList()
-            let first = placed.FirstOrDefault() ?? rivals.First()
-
-            // A service that is being scaled down to one replica does not know yet which one remains.
-            where placed.Count <= 1 && NeedsRecord(map, first, rivals.Key.Name)
-            orderby placed.Count descending
-            select (first, rivals.Key.Name)
-        ).DistinctBy(claim => claim.Name);
-
-    private static bool NeedsRecord(VolumeMap map, SwarmTask task, string name)
-    {
-        if (map.Find(task, name) is not { } volume)
-        {
-            return task.NodeId.Length > 0 || map.View.Nodes.Any(node => VolumeMap.Suits(task, node));
-        }
-
-        // A task that was placed while no volume bound it keeps the data that it has written since.
-        return task.NodeId.Length > 0
-            && (task.Status.Container is not null || !volume.MayBeLeft())
-            && task.NodeId != volume.NodeId
-            && !volume.IsUnbound
-            && !task.ExclusiveVolumes.Contains(name)
-            && map.SwitchingOn(task.NodeId, task) is null
-            && !NodeHealth.IsLost(map.View.Nodes.Find(task.NodeId));
-    }
 }
