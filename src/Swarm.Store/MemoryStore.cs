@@ -24,11 +24,14 @@ public sealed class MemoryStore(TimeProvider time) : IObjectStore
 
     public ValueTask<StoreView> ReadAsync(CancellationToken cancellation) => new(View);
 
-    public Task<CommitResult> CommitAsync(StoreTransaction transaction, CancellationToken cancellation)
+    public Task<CommitResult> CommitAsync(StoreTransaction transaction, CancellationToken cancellation) =>
+        Task.FromResult(Commit(transaction));
+
+    public CommitResult Commit(StoreTransaction transaction)
     {
         if (new LogTransaction { Changes = [.. transaction.Changes] }.IsTooLarge())
         {
-            return Task.FromResult(new CommitResult(CommitStatus.TooLarge, 0, null));
+            return new CommitResult(CommitStatus.TooLarge, 0, null);
         }
 
         lock (_commit)
@@ -39,7 +42,7 @@ public sealed class MemoryStore(TimeProvider time) : IObjectStore
                 _tables.Apply(View.Index + 1, now, step.Changes);
             }
 
-            return Task.FromResult(_tables.Apply(View.Index + 1, now, transaction.Changes));
+            return _tables.Apply(View.Index + 1, now, transaction.Changes);
         }
     }
 

@@ -41,7 +41,30 @@ public sealed partial record StoreView
     public Alerting? Alerting => Alertings.FirstOrDefault();
 
     /// <summary>The number of services, tasks and volumes that have been read from any view of this store.</summary>
-    internal long Reads => new[] { Services.History, Tasks.History, Volumes.History }.Sum(history => history?.Family.Reads ?? 0);
+    public long Reads => new[] { Services.History, Tasks.History, Volumes.History }.Sum(history => history?.Family.Reads ?? 0);
+
+    /// <summary>
+    /// Returns the same records for a copy that will be written often. Versions of a table share their newest indexes and trim their
+    /// common history, so a copy that ran ahead would make the store build its indexes anew for each of its own versions.
+    /// </summary>
+    public StoreView Detached() =>
+        this with
+        {
+            Clusters = Clusters.Detached(),
+            Nodes = Nodes.Detached(),
+            Services = Services.Detached(),
+            Tasks = Tasks.Detached(),
+            Networks = Networks.Detached(),
+            Secrets = Secrets.Detached(),
+            Configs = Configs.Detached(),
+            Volumes = Volumes.Detached(),
+            RegistryBlobs = RegistryBlobs.Detached(),
+            RegistryManifests = RegistryManifests.Detached(),
+            RegistryTags = RegistryTags.Detached(),
+            Alertings = Alertings.Detached(),
+            ClockHistories = ClockHistories.Detached(),
+            Deployments = Deployments.Detached(),
+        };
 
     public IEnumerable<SwarmTask> TasksOfService(string serviceId) => ByService[serviceId].Select(id => Tasks.Find(id)!);
 

@@ -56,6 +56,9 @@ public sealed class Table<T> : IReadOnlyCollection<T>
     public IEnumerable<string> ChangedSince(Table<T> other) =>
         TableHistory.Between(other.History, History) ?? other._byId.Keys.Union(_byId.Keys);
 
+    /// <summary>Returns the same rows as the first version of a table with a history and indexes of its own.</summary>
+    internal Table<T> Detached() => History is null ? this : new(_byId, _idByName, new TableHistory(id: "", before: null));
+
     internal Table<T> Set(Row<T> row)
     {
         var id = row.Record.Id;
