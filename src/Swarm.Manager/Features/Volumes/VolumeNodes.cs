@@ -23,6 +23,10 @@ internal sealed record NodeCopies(string NodeId, ImmutableArray<VolumeCopy> Copi
     internal static NodeCopies Of(string nodeId, CopyList list) =>
         new(nodeId, list.Copies, null) { Missing = list.Missing, Removed = list.Removed };
 
+    /// <summary>Returns what stands for the answer of a node that is down or was removed, and <c>null</c> for any other.</summary>
+    internal static NodeCopies? OfAbsent(StoreView view, string nodeId) =>
+        VolumeTexts.AbsenceOf(view.Nodes.Find(nodeId)) is { } absence ? new(nodeId, [], $"it {absence}") : null;
+
     /// <summary>Returns whether the node has not answered and is worth waiting for. Draining it is how an operator ends the wait.</summary>
     internal bool IsAwaited(StoreView view) =>
         MayAnswerLater
@@ -72,9 +76,9 @@ internal sealed class VolumeNodes(IObjectStore store, VolumeDialer? dial)
 
     internal async Task<NodeCopies> AskAsync(string nodeId, CopyQuery query, CancellationToken cancellation)
     {
-        if (VolumeTexts.AbsenceOf(store.View.Nodes.Find(nodeId)) is { } absence)
+        if (NodeCopies.OfAbsent(store.View, nodeId) is { } absent)
         {
-            return new NodeCopies(nodeId, [], $"it {absence}");
+            return absent;
         }
 
         try

@@ -39,15 +39,21 @@ internal sealed class CopyInstaller(IObjectStore store, VolumeNodes nodes, Condi
         }
     }
 
-    private static bool IsUnsettled(StoreView view, ServiceVolume volume) =>
+    /// <summary>Returns the nodes that must follow the switch next, and are in reach or were removed.</summary>
+    internal static IEnumerable<string> DueNodesOf(StoreView view, ServiceVolume volume)
+    {
+        IEnumerable<string> due = volume.PendingCopyId.Length > 0 ? [volume.NodeId] : volume.OutdatedNodeIds;
+        return due.Where(id => view.Nodes.Find(id)?.Status.State is null or NodeState.Ready);
+    }
+
+    internal static bool IsUnsettled(StoreView view, ServiceVolume volume) =>
         (volume.PendingCopyId.Length > 0 || !volume.OutdatedNodeIds.IsEmpty)
         && view.PhaseOf(volume) is not (VolumePhase.Unverified or VolumePhase.InDoubt);
 
     private async Task<Condition?> SettleAsync(ServiceVolume volume, CancellationToken cancellation)
     {
         var isPending = volume.PendingCopyId.Length > 0;
-        IEnumerable<string> due = isPending ? [volume.NodeId] : volume.OutdatedNodeIds;
-        foreach (var nodeId in due.Where(id => store.View.Nodes.Find(id)?.Status.State is null or NodeState.Ready))
+        foreach (var nodeId in DueNodesOf(store.View, volume))
         {
             try
             {

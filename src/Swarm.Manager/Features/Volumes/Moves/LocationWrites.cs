@@ -6,12 +6,12 @@ using Swarm.Store;
 namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>Turns the locations of one round into a transaction.</summary>
-internal sealed class LocationWrites(VolumeMap map)
+internal sealed class LocationWrites(VolumeMap map, StoreTransaction? transaction = null)
 {
     /// <summary>A task may wait for several volumes, but a transaction can change it only once.</summary>
     private readonly HashSet<string> _explained = new(StringComparer.Ordinal);
 
-    internal StoreTransaction Transaction { get; } = new();
+    internal StoreTransaction Transaction { get; } = transaction ?? new();
 
     internal void Add(SwarmTask task, string name, Location location)
     {

@@ -1,5 +1,4 @@
 using Swarm.Manager.Loops;
-using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Rpc;
 using Swarm.Rpc.Volumes;
@@ -21,9 +20,6 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
     /// <summary>Time for which a node may be silent while the tasks run, and while they are stopped.</summary>
     private static readonly TimeSpan CopyingPatience = TimeSpan.FromSeconds(30),
         StoppedPatience = TimeSpan.FromSeconds(5);
-
-    /// <summary>Time that a move waits for other replicas of its services to come up. They may never do.</summary>
-    private static readonly TimeSpan ReplicaPatience = TimeSpan.FromMinutes(2);
 
     /// <summary>Time after which a replacement ends if its request has stopped renewing it.</summary>
     internal static readonly TimeSpan ReplacementLease = TimeSpan.FromSeconds(30);
@@ -50,11 +46,11 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
             {
                 await ReviewAsync(cancellation);
                 await (usesStandby ? RefreshAsync(isFinal: false, cancellation) : CopyWhileRunningAsync(cancellation));
-                await WaitUntilAsync(AreOtherReplicasUp, ReplicaPatience, cancellation);
+                await WaitUntilAsync(view => MoveWaits.AreOtherReplicasUp(view, VolumesOf(view)), MoveWaits.ReplicaPatience, cancellation);
                 await UpdateAsync(MoveSteps.Stop, cancellation);
             }
 
-            await WaitUntilAsync(HaveTasksStopped, Timeout.InfiniteTimeSpan, cancellation);
+            await WaitUntilAsync(view => MoveWaits.HaveTasksStopped(view, VolumesOf(view)), Timeout.InfiniteTimeSpan, cancellation);
             if (move.Cause != VolumeMoveCause.Replacement)
             {
                 await CopyRestAsync(usesStandby, cancellation);
@@ -176,43 +172,6 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
         }
 
         return nodes.Of(volume.NodeId).OfferAsync(offer, cancellation);
-    }
-
-    /// <summary>A replicated database must not lose two members at once.</summary>
-    private bool AreOtherReplicasUp(StoreView view)
-    {
-        var map = new VolumeMap(view);
-        var volumes = VolumesOf(view);
-        var running = volumes
-            .SelectMany(volume => map.MountersOf(volume.Name, volume.NodeId))
-            .Where(task => task.Status.State == TaskState.Running)
-            .ToList();
-        var others = volumes
-            .SelectMany(map.UsersOf)
-            .SelectMany(user => view.TasksOfService(user.ServiceId).Where(task => task.Slot != user.Slot));
-        return running.Count == 0 || !(others.Any(task => IsComingUp(map, task)) || running.Exists(task => IsNeeded(view, task)));
-    }
-
-    private static bool IsNeeded(StoreView view, SwarmTask task) =>
-        view.Services.Find(task.ServiceId) is { Job: null } service
-        && ServingTasks.IsLast(view, service, task, isLeaving: _ => false)
-        && !ServingTasks.StopTogether(view, service);
-
-    /// <summary>A task whose own data must move first is not waited for, because it waits for this move.</summary>
-    private bool IsComingUp(VolumeMap map, SwarmTask task) =>
-        VolumeMap.IsActive(task)
-        && task.Status.State < TaskState.Running
-        && map.Of(task) is [_, ..] volumes
-        && volumes.All(volume => volume.NodeId.Length > 0)
-        && !new MovePlan(map, store.View.Now).IsMisplaced(VolumeGroup.Of(map, volumes));
-
-    /// <summary>A job waits for a node that is down without limit, but the recovery of that node's volumes must go on.</summary>
-    private bool HaveTasksStopped(StoreView view)
-    {
-        var map = new VolumeMap(view);
-        return VolumesOf(view)
-            .SelectMany(volume => map.MountersOf(volume.Name, volume.NodeId).Concat(map.MountersOf(volume.Name, volume.Move!.TargetNodeId)))
-            .All(task => JobTasks.IsAwaited(view, task) || (!VolumeMap.IsActive(task) && NodeHealth.IsStopped(view, task)));
     }
 
     /// <summary>Brings the copy of a volume up to date. Returns the bytes that this took.</summary>

@@ -90,7 +90,7 @@ internal sealed class StandbyKeeper(IObjectStore store, VolumeNodes nodes, Condi
     {
         var key = (group.Volumes[0].Standby!.CopyId, settings);
         var running = _passes.Where(pair => !pair.Value.IsCompleted).Select(pair => pair.Key.CopyId).ToList();
-        if (running.Count >= VolumeMover.MaxCopying || running.Contains(key.CopyId))
+        if (running.Count >= MoveWaits.MaxCopying || running.Contains(key.CopyId))
         {
             return;
         }
