@@ -55,4 +55,8 @@ public sealed record DataChange(string Service, string Name, DataFate Fate, stri
 
 /// <summary>A service that has a running task now and is meant to have one afterwards, but has none for some time.</summary>
 /// <param name="Lasts">Whether it still has none when the cluster has come to rest.</param>
-public sealed record Outage(string Service, bool Lasts);
+public sealed record Outage(string Service, bool Lasts)
+{
+    /// <summary>False if the order in which containers start and stop may spare the service.</summary>
+    public bool IsCertain { get; init; } = true;
+}

@@ -1,0 +1,76 @@
+using Swarm.Manager.Forecasts.Rehearsals;
+using Swarm.Model;
+using Swarm.Store;
+
+namespace Swarm.Manager.Forecasts;
+
+/// <summary>Answers dry runs. It makes the request on a copy of the state, lets the real loops carry it out, and compares.</summary>
+public static class Forecaster
+{
+    /// <summary>The most records that the loops read in one dry run.</summary>
+    internal const long MaxWork = 20_000_000;
+
+    /// <param name="change">
+    /// Makes the request on the copy, and its exceptions pass through. The loops run only when it has returned, so it must not wait for
+    /// the leader.
+    /// </param>
+    public static Task<Forecast> RunAsync(StoreView before, Func<IObjectStore, Task> change, CancellationToken cancellation) =>
+        RunAsync(before, change, MaxWork, cancellation);
+
+    internal static async Task<Forecast> RunAsync(
+        StoreView before,
+        Func<IObjectStore, Task> change,
+        long maxWork,
+        CancellationToken cancellation
+    )
+    {
+        var rehearsal = new Rehearsal(before);
+        var start = rehearsal.Store.View;
+        await change(rehearsal.Store);
+
+        var (races, outages, data) = (
+            new Races(start, rehearsal.Store.View),
+            new Outages(start, rehearsal.Store.View),
+            new DataChanges(start)
+        );
+        foreach (var scene in rehearsal.Play(maxWork, cancellation))
+        {
+            races.Observe(scene);
+            outages.Observe(scene.Commit);
+            data.Observe(scene.Commit);
+        }
+
+        var end = rehearsal.Store.View;
+        var certainty = rehearsal.IsAtRest ? races.Judge(end) : Certainty.None;
+        var slots = SlotChanges.Between(start, end, certainty).ToList();
+        var forecast = new Forecast([.. slots.Select(slot => slot.Change)], data.Of(slots, end), outages.Of(end, certainty))
+        {
+            Caveats = [.. Caveats.OfChanging(ChangingIn(before, maxWork, cancellation))],
+        };
+        return rehearsal.IsAtRest ? forecast with { Caveats = [.. forecast.Caveats, .. Caveats.OfEnds(start, end)] } : Unfinished(forecast);
+    }
+
+    /// <summary>Returns the services whose tasks change first without any request, if any do.</summary>
+    private static List<string> ChangingIn(StoreView before, long maxWork, CancellationToken cancellation) =>
+        new Rehearsal(before)
+            .Play(maxWork, cancellation)
+            .Select(scene => scene.Commit.Changes.Where(IsStep).Select(change => ((SwarmTask)change.Object).ServiceName).ToList())
+            .FirstOrDefault(services => services.Count > 0, []);
+
+    private static bool IsStep(StoreChange change) =>
+        (change.Old, change.New) switch
+        {
+            (null, SwarmTask) => true,
+            (SwarmTask old, SwarmTask now) => (old.DesiredState, old.Status.State) != (now.DesiredState, now.Status.State),
+            _ => false,
+        };
+
+    /// <summary>Whatever waits or is down in the middle of a rehearsal may only be about to start.</summary>
+    private static Forecast Unfinished(Forecast forecast) =>
+        forecast with
+        {
+            Slots = [.. forecast.Slots.Where(slot => slot.Action != SlotAction.Wait)],
+            Outages = [.. forecast.Outages.Select(outage => outage with { Lasts = false })],
+            Caveats = [.. forecast.Caveats, Caveats.Unfinished],
+        };
+}

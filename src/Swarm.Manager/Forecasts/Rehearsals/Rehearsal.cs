@@ -1,0 +1,173 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Swarm.Manager.Allocation;
+using Swarm.Manager.Deployments.Steps;
+using Swarm.Manager.Dispatch;
+using Swarm.Manager.Features.Rebalancing;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Features.Volumes.Moves;
+using Swarm.Manager.Loops;
+using Swarm.Manager.Orchestration;
+using Swarm.Manager.Orchestration.Reaping;
+using Swarm.Manager.Scheduling;
+using Swarm.Model;
+using Swarm.Store;
+
+namespace Swarm.Manager.Forecasts.Rehearsals;
+
+/// <summary>One commit of a rehearsal.</summary>
+/// <param name="IsLate">Whether a node has answered or time has passed before it. Until then, only the leader has acted.</param>
+internal sealed record Scene(StoreCommit Commit, bool IsLate);
+
+/// <summary>
+/// Runs the loops that decide where tasks are on a copy of the state, with ideal nodes and without threads. The loops have always said all
+/// that they have to say before the nodes answer, and time passes only when both wait. Schedules and the autoscaler are left out.
+/// </summary>
+internal sealed class Rehearsal
+{
+    /// <summary>A deadline that is further than this from the last change is not waited for.</summary>
+    internal static readonly TimeSpan Horizon = TimeSpan.FromHours(1);
+
+    /// <summary>A turn of a loop counts as this many records, so that turns which read nothing end too.</summary>
+    private const int TurnCost = 10;
+
+    /// <summary>No real id comes from this seed, because daemons seed their ids by chance, and simulations by small numbers.</summary>
+    private const int Seed = int.MaxValue;
+
+    private readonly RehearsalClock _clock;
+    private readonly MemoryStore _store;
+    private readonly ControlLoop[] _leader;
+    private readonly ControlLoop[] _nodes = [new IdealContainers(), new IdealLocator(), new IdealMover()];
+    private readonly ControlLoop[] _all;
+    private TimeSpan _changedAt;
+    private long _turns;
+
+    internal Rehearsal(StoreView before)
+    {
+        _clock = new(before.TimeOfDay(before.Now));
+        _store = new(_clock, before.Detached());
+        var random = new Random(Seed);
+
+        // On a leader, the scheduler decides on the tasks that wait already before it sees those that the request causes.
+        var scheduler = new SchedulingLoop();
+        _leader =
+        [
+            scheduler,
+            new DeploymentLoop(new(random), NullLogger.Instance),
+            new MovePlanningLoop(),
+            new OrchestrationLoop(random),
+            new OrphanLoop(),
+            new AnonymousVolumeLoop(),
+            new BindHomeLoop(),
+            new AllocationLoop(random),
+            scheduler,
+            new ReapingLoop(),
+            new RebalancingLoop(),
+        ];
+        _all = [.. _leader.Distinct(), .. _nodes];
+    }
+
+    internal IObjectStore Store => _store;
+
+    /// <summary>The records that have been read so far. Unlike time, that is the same on every machine.</summary>
+    internal long Work => _store.View.Reads + (_turns * TurnCost);
+
+    /// <summary>Whether <see cref="Play"/> has ended because nothing more happens.</summary>
+    internal bool IsAtRest { get; private set; }
+
+    /// <summary>Returns the commits as they happen, until the copy is at rest or the work is used up.</summary>
+    internal IEnumerable<Scene> Play(long maxWork, CancellationToken cancellation)
+    {
+        using var feed = new StoreFeed(_store);
+        foreach (var loop in _all)
+        {
+            loop.Reset(feed.View, _clock.Elapsed);
+        }
+
+        var isLate = false;
+        while (Work < maxWork)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var commits = Turn(_leader, feed);
+            if (commits.Count == 0)
+            {
+                isLate = true;
+                commits = Turn(_nodes, feed);
+            }
+
+            foreach (var commit in commits)
+            {
+                yield return new(commit, isLate);
+            }
+
+            if (commits.Count == 0 && !TrySkipTime())
+            {
+                IsAtRest = true;
+                yield break;
+            }
+        }
+    }
+
+    /// <summary>Lets each of the loops decide once.</summary>
+    private List<StoreCommit> Turn(ControlLoop[] loops, StoreFeed feed)
+    {
+        List<StoreCommit> commits = [];
+        foreach (var loop in loops)
+        {
+            Decide(loop);
+            feed.Read(Observe, _ => throw new InvalidOperationException("a rehearsal has missed a commit of its own"));
+        }
+
+        return commits;
+
+        void Observe(StoreCommit commit)
+        {
+            _changedAt = _clock.Elapsed;
+            commits.Add(commit);
+            foreach (var loop in _all)
+            {
+                loop.Observe(commit);
+            }
+        }
+    }
+
+    /// <summary>Like the leader, it tries smaller batches after a refusal, and lets the others pass a change that never fits.</summary>
+    private void Decide(ControlLoop loop)
+    {
+        for (var limit = StoreTransaction.MaxChanges; limit > 0; limit /= 2)
+        {
+            _turns++;
+            var (view, batch) = (_store.View, new ChangeBatch(limit));
+            loop.Decide(view, batch, view.Now, _clock.Elapsed);
+            if (batch.IsEmpty || _store.Commit(batch.Transaction).IsCommitted)
+            {
+                return;
+            }
+
+            loop.Rejected();
+        }
+
+        if (loop.Postpone(Horizon * 2) is not null)
+        {
+            Decide(loop);
+        }
+    }
+
+    private bool TrySkipTime()
+    {
+        if (_all.Min(WakeOf) is not { } next || next - _changedAt > Horizon)
+        {
+            return false;
+        }
+
+        _clock.Elapsed = next;
+        return true;
+    }
+
+    /// <summary>Two loops look every second for as long as something waits. Their pauses double here while nothing changes.</summary>
+    private TimeSpan? WakeOf(ControlLoop loop)
+    {
+        var afterPause = _clock.Elapsed + (_clock.Elapsed - _changedAt);
+        var polls = loop is DeploymentLoop or MovePlanningLoop;
+        return polls && loop.NextDeadline < afterPause ? afterPause : loop.NextDeadline;
+    }
+}
