@@ -45,7 +45,7 @@ internal static class Seeds
         });
         Assert.True(
             failures.Count == 0,
-            string.Join('\n', failures.Take(5).Select(one => $"{scenario}, SWARM_SIM_SEED={one.Key}: {one.Value}"))
+            string.Join('\n', failures.Take(60).Select(one => $"{scenario}, SWARM_SIM_SEED={one.Key}: {one.Value.Message}"))
                 + $"\n{failures.Count} of {runs} seeds failed: {string.Join(' ', failures.Keys)}"
         );
         return runs;

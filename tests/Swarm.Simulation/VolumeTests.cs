@@ -323,7 +323,7 @@ public sealed partial class VolumeTests
         Run(On(Ring, _world.Machines[0]));
         Run(Ring);
 
-        Ask(() => Control.RebalanceAsync("ring", 10, dryRun: false, withVolumes, default));
+        Ask(() => Control.RebalanceAsync("ring", 10, withVolumes, default));
         Settle();
 
         Assert.Equal(nodes, Active("ring").DistinctBy(task => task.NodeId).Count());

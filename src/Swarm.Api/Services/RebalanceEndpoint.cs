@@ -7,6 +7,7 @@ using Swarm.Api.Membership;
 using Swarm.Api.Wire;
 using Swarm.Images;
 using Swarm.Manager.Control;
+using Swarm.Manager.Forecasts;
 
 namespace Swarm.Api.Services;
 
@@ -22,11 +23,11 @@ internal static class RebalanceEndpoint
     private static async Task RebalanceAsync(HttpContext context, ManagerAccess access)
     {
         var budget = context.QueryString("budget") is { Length: > 0 } text ? Budget(text) : ServiceControl.MaxMoves;
-        var moves = await access.Services.RebalanceAsync(
-            context.RouteString("id"),
-            budget,
+        var (service, withVolumes) = (context.RouteString("id"), context.QueryParsedBool("volumes"));
+        var moves = await RebalanceForecast.RunAsync(
+            access.Store,
+            store => access.Services.On(store).RebalanceAsync(service, budget, withVolumes, context.RequestAborted),
             context.QueryParsedBool("dryRun"),
-            context.QueryParsedBool("volumes"),
             context.RequestAborted
         );
         await context.WriteJsonAsync(

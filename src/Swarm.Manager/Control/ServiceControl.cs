@@ -39,6 +39,9 @@ public sealed class ServiceControl(IObjectStore store, IdSource ids, TimeProvide
     public ServiceControl For(string author) =>
         new(store, ids, time, localNetwork) { Author = TerminalText.Printable(author), Paths = Paths };
 
+    /// <summary>Returns the same control for another store, such as the copy of a dry run.</summary>
+    public ServiceControl On(IObjectStore other) => new(other, ids, time, localNetwork) { Author = Author, Paths = Paths };
+
     /// <summary>Returns a control for a rehearsal, which must end with <see cref="AccessRules.EnsureNoOpenNeighbour"/>.</summary>
     public ServiceControl InDeployment() =>
         new(store, ids, time, localNetwork)
@@ -172,22 +175,16 @@ public sealed class ServiceControl(IObjectStore store, IdSource ids, TimeProvide
         );
 
     /// <summary>
-    /// Determines which running tasks to move for an even distribution over the nodes. Unless <paramref name="dryRun"/>
-    /// is set, it also marks them, and the orchestrator replaces them start-first with the parallelism of the service's
-    /// update configuration. If moves can make room for a task that waits for its only node, it makes those instead.
+    /// Marks the running tasks that must move for an even distribution over the nodes. The orchestrator replaces them start-first with
+    /// the parallelism of the service's updates. If moves can make room for a task that waits for its only node, it makes those instead.
+    /// The nodes of the result are those of the plan, and a forecast says which the scheduler will choose.
     /// </summary>
     /// <param name="budget">Maximum number of tasks to move, from 1 to <see cref="MaxMoves"/>.</param>
     /// <param name="withVolumes">Whether tasks that have volumes to themselves move too. Their data moves with them.</param>
     /// <exception cref="ControlException">
     /// The service is not replicated or is being updated, no room can be made for its task, or the budget is out of range.
     /// </exception>
-    public Task<IReadOnlyList<TaskMove>> RebalanceAsync(
-        string idOrName,
-        int budget,
-        bool dryRun,
-        bool withVolumes,
-        CancellationToken cancellation
-    )
+    public Task<IReadOnlyList<TaskMove>> RebalanceAsync(string idOrName, int budget, bool withVolumes, CancellationToken cancellation)
     {
         if (budget is < 1 or > MaxMoves)
         {
@@ -197,10 +194,10 @@ public sealed class ServiceControl(IObjectStore store, IdSource ids, TimeProvide
         return store.CommitAsync(
             view =>
             {
-                var moves = PlanMoves(view, view.Service(idOrName), budget, dryRun, withVolumes);
+                var moves = PlanMoves(view, view.Service(idOrName), budget, withVolumes);
                 var transaction = new StoreTransaction();
                 var volumes = new VolumeMap(view);
-                foreach (var record in moves.Where(_ => !dryRun).SelectMany(move => Begin(move, volumes)).DistinctBy(record => record.Id))
+                foreach (var record in moves.SelectMany(move => Begin(move, volumes)).DistinctBy(record => record.Id))
                 {
                     transaction.Update(record);
                 }
@@ -250,7 +247,7 @@ public sealed class ServiceControl(IObjectStore store, IdSource ids, TimeProvide
             transaction.Update(service with { PendingDelete = true });
     }
 
-    private static IReadOnlyList<TaskMove> PlanMoves(StoreView view, Service service, int budget, bool dryRun, bool withVolumes)
+    private static IReadOnlyList<TaskMove> PlanMoves(StoreView view, Service service, int budget, bool withVolumes)
     {
         var room = new RoomPlan(view, service, budget);
         if (room.Moves.Count > 0)
@@ -258,7 +255,7 @@ public sealed class ServiceControl(IObjectStore store, IdSource ids, TimeProvide
             return room.Moves;
         }
 
-        var refusal = RefusalToSpread(service, dryRun);
+        var refusal = RefusalToSpread(service);
         var moves = refusal is null ? RebalancePlan.Of(view, service, budget, view.Now, withVolumes) : [];
         if (moves.Count == 0 && room.Obstacle is { } obstacle)
         {
@@ -273,7 +270,7 @@ public sealed class ServiceControl(IObjectStore store, IdSource ids, TimeProvide
         return moves;
     }
 
-    private static ControlException? RefusalToSpread(Service service, bool dryRun) =>
+    private static ControlException? RefusalToSpread(Service service) =>
         service switch
         {
             { Spec.Mode: not ServiceMode.Replicated } => ControlException.Invalid(
@@ -282,7 +279,7 @@ public sealed class ServiceControl(IObjectStore store, IdSource ids, TimeProvide
             { UpdateStatus.State: UpdateState.Updating or UpdateState.RollbackStarted } => ControlException.FailedPrecondition(
                 $"service {service.Id} is being updated: rebalance it after the update"
             ),
-            _ when !dryRun && RollingUpdate.Unfinished(service) is { } pause => ControlException.FailedPrecondition(
+            _ when RollingUpdate.Unfinished(service) is { } pause => ControlException.FailedPrecondition(
                 $"service {service.Id} must be updated or rolled back first: {pause}"
             ),
             _ => null,

@@ -174,7 +174,7 @@ public sealed class Invariants(SimulatedCluster world)
         }
     }
 
-    private static string Describe(StoreChange change) =>
+    internal static string Describe(StoreChange change) =>
         change.New switch
         {
             SwarmTask task => $"{Convergence.Describe(task)} ({task.Spec.Container.Image}, version {task.SpecVersion})",

@@ -98,7 +98,7 @@ internal sealed class Operator(SimulatedCluster world)
         );
 
     internal void Rebalance(string name, int budget = ServiceControl.MaxMoves) =>
-        Request(() => _services.RebalanceAsync(name, budget, dryRun: false, withVolumes: false, default));
+        Request(() => _services.RebalanceAsync(name, budget, withVolumes: false, default));
 
     internal void Change(Machine machine, Func<NodeSpec, NodeSpec> change) =>
         Request(() =>

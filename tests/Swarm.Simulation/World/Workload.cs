@@ -220,9 +220,7 @@ public sealed class Workload(SimulatedCluster world, Scenario scenario)
         Do($"rebalance {service.Spec.Annotations.Name}", () =>
         {
             var control = new ServiceControl(world.Store, new IdSource(world.Random), world.Time);
-            var moves = control
-                .RebalanceAsync(service.Id, world.Random.Next(1, 5), dryRun: false, withVolumes: false, CancellationToken.None)
-                .Result;
+            var moves = control.RebalanceAsync(service.Id, world.Random.Next(1, 5), withVolumes: false, CancellationToken.None).Result;
             _log.Add($"  {moves.Count} tasks to move");
             world.OnCommit();
         });

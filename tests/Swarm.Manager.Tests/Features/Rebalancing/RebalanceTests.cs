@@ -104,7 +104,7 @@ public sealed class RebalanceTests
         );
         var control = new ServiceControl(_cluster.Store, new IdSource(new Random(1)), _cluster.Time);
         var refusal = await Assert.ThrowsAsync<ControlException>(() =>
-            control.RebalanceAsync("service", 1, dryRun: true, withVolumes: false, CancellationToken.None)
+            control.RebalanceAsync("service", 1, withVolumes: false, CancellationToken.None)
         );
         Assert.Contains("is being updated", refusal.Message, StringComparison.Ordinal);
     }

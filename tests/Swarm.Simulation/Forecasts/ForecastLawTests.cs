@@ -1,0 +1,37 @@
+using Swarm.Manager.Forecasts;
+using Swarm.Simulation.World;
+
+namespace Swarm.Simulation.Forecasts;
+
+public sealed class ForecastLawTests(ITestOutputHelper output)
+{
+    private const int Steps = 6;
+
+    /// <summary>A single replayed seed need not have every kind of statement.</summary>
+    private const int RunsForAllKinds = 25;
+
+    private readonly ForecastLaw _law = new();
+
+    /// <summary>Law 31.</summary>
+    [Fact]
+    public void In_a_quiet_cluster_what_a_dry_run_says_is_what_then_happens()
+    {
+        var runs = Seeds.Run("Forecast", seeds: 5000, output, Simulate);
+
+        output.WriteLine(string.Join(", ", _law.Counts.OrderBy(count => count.Key)));
+        if (runs >= RunsForAllKinds)
+        {
+            string[] kinds = [.. Enum.GetNames<SlotAction>(), .. Enum.GetNames<DataFate>(), "lasting outage", "passing outage"];
+            Assert.Empty(kinds.Except(_law.Counts.Keys));
+            Assert.True(_law.Counts[ForecastLaw.Certain] > 2 * _law.Counts[ForecastLaw.Uncertain], "too few statements are certain");
+        }
+    }
+
+    private List<string> Simulate(int seed, Action<string>? trace)
+    {
+        var world = new SimulatedCluster(seed, machines: 3 + (seed % 2), Scenario.Plain) { IsFaulty = false, ChecksLaws = false };
+        world.Checks.Volumes.AreEnforced = false;
+        var workload = new ForecastWorkload(world, new Trial(world) { Trace = trace }, _law);
+        return ClusterSimulationTests.Play([workload.Begin, .. Enumerable.Repeat(workload.Step, Steps)], workload.Log);
+    }
+}
