@@ -71,7 +71,7 @@ internal sealed partial class AuditMiddleware(AuditTrail trail, Func<string, str
     [GeneratedRegex(@"^/(containers/.+/(export|archive|attach/ws)|tasks/.+/archive|images/(.+/)?get|swarm/unlockkey)\z", LikeRoutes)]
     private static partial Regex ReadsEverything();
 
-    [GeneratedRegex(@"^/((containers|exec|tasks/exec)/[^/]+/(resize|wait)|swarm/stack/(check|paths))\z", LikeRoutes)]
+    [GeneratedRegex(@"^/((containers|exec|tasks/exec)/[^/]+/(resize|wait)|swarm/(dry-run|stack/(check|paths)))\z", LikeRoutes)]
     private static partial Regex ChangesNothing();
 
     [GeneratedRegex(@"^/(auth|build|commit|containers|exec|grpc|images|session)(/|\z)", LikeRoutes)]

@@ -40,6 +40,7 @@ public sealed record ClusterApi(
         Overview.OverviewEndpoint.Map(routes, Access, Time);
         ServiceEndpoints.Map(routes, Access, Networks);
         Stacks.StackEndpoints.Map(routes, Access, Networks);
+        DryRuns.DryRunEndpoint.Map(routes, Access, Networks);
         NodeEndpoints.Map(routes, Access);
         TaskEndpoints.Map(routes, Access);
         TaskLogEndpoints.Map(routes, Access, Time);

@@ -88,18 +88,17 @@ public sealed class ManagerAccess(
         private init;
     }
 
-    private MemoryStore? Copy { get; init; }
+    private IObjectStore? Copy { get; init; }
 
     /// <inheritdoc cref="ClusterImages.ForDeployment"/>
     internal ManagerAccess ForDeployment() => new(node, ids, time, newToken, roots) { Images = Images?.ForDeployment() };
 
-    /// <summary>Returns an access whose changes go to a copy of the cluster's state, which is then discarded.</summary>
-    internal async Task<ManagerAccess> RehearseAsync(CancellationToken cancellation) =>
-        new(node, ids, time, newToken, roots)
-        {
-            Copy = new MemoryStore(time, await ReadAsync(cancellation)),
-            Images = Images?.ForDeployment(isRehearsal: true),
-        };
+    /// <summary>Returns an access whose changes go to a copy of the cluster's state, and which stores no image.</summary>
+    internal ManagerAccess On(IObjectStore copy) => new(node, ids, time, newToken, roots) { Copy = copy, Images = Images };
+
+    /// <summary>Like <see cref="On"/>, for a deployment whose builds may be yet to come.</summary>
+    internal ManagerAccess RehearsingOn(IObjectStore copy) =>
+        new(node, ids, time, newToken, roots) { Copy = copy, Images = Images?.ForDeployment(isRehearsal: true) };
 
     /// <inheritdoc cref="ServedPort.WaitAsync(string, int, TimeProvider, CancellationToken)"/>
     internal Task WaitForRegistryAsync(int port, CancellationToken cancellation) =>
@@ -136,7 +135,7 @@ public sealed class ManagerAccess(
 
     /// <inheritdoc cref="NodeTaskAccess.KeepImage"/>
     internal Task<string?> KeepImageAsync(string image, CancellationToken cancellation) =>
-        node.Tasks?.KeepImage?.Invoke(image, cancellation) ?? Task.FromResult<string?>(null);
+        Copy is null && node.Tasks?.KeepImage is { } keep ? keep(image, cancellation) : Task.FromResult<string?>(null);
 
     /// <inheritdoc cref="ContentHandover"/>
     internal Task HandOverContentAsync(Node manager, CancellationToken cancellation) =>

@@ -47,23 +47,35 @@ public static class RevisionEndpoints
     }
 
     /// <summary>Undoes the last request, as Docker does. With `lastChange`, it passes over requests that have changed nothing.</summary>
-    internal static async Task<string[]?> ReturnToPreviousAsync(HttpContext context, ManagerAccess access)
+    internal static async Task<string[]?> ReturnToPreviousAsync(
+        ManagerAccess access,
+        string id,
+        long version,
+        bool lastChange,
+        CancellationToken cancellation
+    )
     {
-        var service = (await access.ReadAsync(context.RequestAborted)).Service(context.RouteString("id"));
-        if (context.QueryParsedBool("lastChange") || !WayBack.IsRepeated(service))
+        var service = (await access.ReadAsync(cancellation)).Service(id);
+        if (lastChange || !WayBack.IsRepeated(service))
         {
-            return await RollBackAsync(context, access, revision: null);
+            return await RollBackAsync(access, id, version, revision: null, cancellation);
         }
 
-        await access.Services.KeepAsync(service.Id, context.QueryVersion("service"), context.RequestAborted);
+        await access.Services.KeepAsync(service.Id, version, cancellation);
         return [$"service {service.UniqueName} stays as it is, because its last update has changed nothing"];
     }
 
     /// <summary>Rolls the service back, and returns warnings about its target and the settings which that has changed.</summary>
-    private static async Task<string[]?> RollBackAsync(HttpContext context, ManagerAccess access, int? revision)
+    private static async Task<string[]?> RollBackAsync(
+        ManagerAccess access,
+        string id,
+        long version,
+        int? revision,
+        CancellationToken cancellation
+    )
     {
-        var (service, target) = await CheckAsync(context, access, revision);
-        await access.Services.RollbackAsync(service.Id, context.QueryVersion("service"), revision, context.RequestAborted);
+        var (service, target) = await CheckAsync(access, id, revision, cancellation);
+        await access.Services.RollbackAsync(service.Id, version, revision, cancellation);
         var settings = SpecParts.Changed(service.Spec, target.Spec).Where(part => part.Of == PartOf.Settings).Select(SpecChanges.NameOf);
         var restored = string.Join(", ", settings) is [_, ..] names ? $"the rollback restores these settings: {names}" : null;
         var isRejected = target.Revision != service.History.Current && service.History.Find(target.Revision) is { IsRejected: true };
@@ -75,15 +87,20 @@ public static class RevisionEndpoints
     }
 
     /// <summary>Refuses a rollback that cannot succeed, such as one that cannot restore the files of a project.</summary>
-    private static async Task<(Model.Service, WayBack)> CheckAsync(HttpContext context, ManagerAccess access, int? revision)
+    private static async Task<(Model.Service, WayBack)> CheckAsync(
+        ManagerAccess access,
+        string id,
+        int? revision,
+        CancellationToken cancellation
+    )
     {
-        var view = await access.ReadAsync(context.RequestAborted);
-        var service = OlderServices.Adopted(view.Service(context.RouteString("id")));
+        var view = await access.ReadAsync(cancellation);
+        var service = OlderServices.Adopted(view.Service(id));
         var target = RollbackTarget.Of(service, revision);
         RollbackTarget.Check(view, service, target.Spec);
         if (Model.ProjectLabels.AreIn(target.Spec.Task))
         {
-            await access.Tasks.Paths.CheckRollbackAsync(service, target.Spec, context.RequestAborted);
+            await access.Tasks.Paths.CheckRollbackAsync(service, target.Spec, cancellation);
         }
 
         return (service, target);
@@ -119,7 +136,8 @@ public static class RevisionEndpoints
 
     private static async Task PlanAsync(HttpContext context, ManagerAccess access)
     {
-        var (service, target) = await CheckAsync(context, access, context.QueryString("revision") == "" ? null : RevisionIn(context));
+        int? revision = context.QueryString("revision") == "" ? null : RevisionIn(context);
+        var (service, target) = await CheckAsync(access, context.RouteString("id"), revision, context.RequestAborted);
         var plan = new ServiceRollbackPlan
         {
             Revision = target.Revision,
@@ -131,7 +149,8 @@ public static class RevisionEndpoints
 
     private static async Task ReturnAsync(HttpContext context, ManagerAccess access)
     {
-        var warnings = await RollBackAsync(context, access, RevisionIn(context));
+        var (revision, version) = (RevisionIn(context), context.QueryVersion("service"));
+        var warnings = await RollBackAsync(access, context.RouteString("id"), version, revision, context.RequestAborted);
         await context.WriteJsonAsync(new ServiceUpdateResponse { Warnings = warnings }, SwarmJson.Default.ServiceUpdateResponse);
     }
 

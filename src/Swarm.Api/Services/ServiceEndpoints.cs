@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Swarm.Api.Audit;
 using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Networks;
@@ -12,7 +11,6 @@ using Swarm.Manager.Control;
 using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Deployments.Records;
 using Swarm.Manager.Features;
-using Swarm.Manager.Features.Sites;
 using Swarm.Manager.Features.Updates;
 using Swarm.Manager.Features.Volumes.Moves;
 
@@ -88,21 +86,8 @@ internal static class ServiceEndpoints
 
     private static async Task CreateAsync(HttpContext context, ManagerAccess access, INetworkCatalog networks)
     {
-        var spec = await ReadAsync(context);
-        var control = access.ServicesWith(name => NetworkEndpoints.FindName(networks, name)).For(ApiClient.Describe(context).Who);
-        var (complete, warnings) = await CompleteAsync(
-            ServiceSpecReader.Read(spec, networks),
-            before: null,
-            AuthOf(context),
-            access,
-            context.RequestAborted
-        );
-        var created = await control.CreateAsync(complete, context.RequestAborted);
-        await context.WriteJsonAsync(
-            new ServiceCreateResponse { ID = created.Id, Warnings = warnings },
-            SwarmJson.Default.ServiceCreateResponse,
-            StatusCodes.Status201Created
-        );
+        var created = await new ServiceRequests(context, access, networks).CreateAsync(await ReadAsync(context));
+        await context.WriteJsonAsync(created, SwarmJson.Default.ServiceCreateResponse, StatusCodes.Status201Created);
     }
 
     private static async Task<ServiceSpec> ReadAsync(HttpContext context)
@@ -173,9 +158,6 @@ internal static class ServiceEndpoints
             .Concat(GuardedPorts.Notices(view.Nodes, spec, before))
             .Concat(DataRisks.Of(view, spec).Select(risk => risk.Printable()).Select(risk => $"{risk.Message}: {risk.Remedy}"));
 
-    /// <summary>Returns the registry credentials, which are passed to the nodes that pull the image.</summary>
-    private static string AuthOf(HttpContext context) => context.Request.Headers["X-Registry-Auth"].ToString();
-
     private static async Task InspectAsync(HttpContext context, ManagerAccess access)
     {
         var defaults = context.QueryParsedBool("insertDefaults");
@@ -209,37 +191,19 @@ internal static class ServiceEndpoints
             throw EngineException.BadRequest("unsupported registryAuthFrom value");
         }
 
-        var control = access.ServicesWith(name => NetworkEndpoints.FindName(networks, name)).For(ApiClient.Describe(context).Who);
-        string[]? warnings = null;
-        switch (context.QueryString("rollback"))
+        var fromPrevious = context.QueryString("registryAuthFrom") == "previous-spec";
+        var warnings = context.QueryString("rollback") switch
         {
-            case "" or "none":
-                // Asking for the store after the commit would report a refusal if this manager has been demoted meanwhile.
-                var store = access.Store;
-                var services = store.View.Services;
-                var before = services.Find(id) ?? services.FindByName(id);
-                (var complete, warnings) = await CompleteAsync(
-                    ServiceSpecReader.Read(spec, networks),
-                    before?.Spec,
-                    AuthOf(context),
-                    access,
-                    context.RequestAborted
-                );
-                var fromPrevious = context.QueryString("registryAuthFrom") == "previous-spec";
-                await control.UpdateAsync(id, version, complete, context.RequestAborted, fromPrevious);
-                if (before is not null && SiteConsent.Warnings(store.View, before.Id) is { Count: > 0 } lacking)
-                {
-                    warnings = [.. warnings ?? [], .. lacking];
-                }
-
-                break;
-            case "previous":
-                warnings = await RevisionEndpoints.ReturnToPreviousAsync(context, access);
-                break;
-            case var other:
-                throw EngineException.BadRequest($"unrecognized rollback option {other}");
-        }
-
+            "" or "none" => await new ServiceRequests(context, access, networks).UpdateAsync(id, version, spec, fromPrevious),
+            "previous" => await RevisionEndpoints.ReturnToPreviousAsync(
+                access,
+                id,
+                version,
+                context.QueryParsedBool("lastChange"),
+                context.RequestAborted
+            ),
+            var other => throw EngineException.BadRequest($"unrecognized rollback option {other}"),
+        };
         await context.WriteJsonAsync(new ServiceUpdateResponse { Warnings = warnings }, SwarmJson.Default.ServiceUpdateResponse);
     }
 }

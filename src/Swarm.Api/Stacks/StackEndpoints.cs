@@ -7,6 +7,7 @@ using Swarm.Api.Networks;
 using Swarm.Api.Wire;
 using Swarm.Images;
 using Swarm.Manager.Operations.Images;
+using Swarm.Store;
 
 namespace Swarm.Api.Stacks;
 
@@ -23,16 +24,20 @@ internal static class StackEndpoints
             var inventory = new StackInventory(await access.ReadAsync(context.RequestAborted), asked?.Name ?? "");
             await context.WriteJsonAsync(inventory.Describe(asked?.Sources ?? [], access.NodeId), StackJson.Default.StackRecords);
         });
-        routes.MapPost("/swarm/stack/check", async context =>
-        {
-            var steps = await context.ReadJsonAsync(StackJson.Default.StackSteps)
-                ?? throw EngineException.BadRequest("the steps are missing");
-            var copy = await access.RehearseAsync(context.RequestAborted);
-            var before = copy.Store.View;
-            var check = await new StackRehearsal(copy, networks, context.RequestAborted).RunAsync(steps);
-            var unused = steps.Used is { } used ? DeploymentFiles.UnusedAfter(before, copy.Store.View, used) : null;
-            await context.WriteJsonAsync(check with { Unused = unused }, StackJson.Default.StackCheck);
-        });
+        routes.MapPost("/swarm/stack/check", context => CheckAsync(context, access, networks));
+    }
+
+    private static async Task CheckAsync(HttpContext context, ManagerAccess access, INetworkCatalog networks)
+    {
+        var cancellation = context.RequestAborted;
+        var steps = await context.ReadJsonAsync(StackJson.Default.StackSteps) ?? throw EngineException.BadRequest("the steps are missing");
+        var before = await access.ReadAsync(cancellation);
+        var copy = new MemoryStore(access.Time, before);
+        var check = await new StackRehearsal(access.RehearsingOn(copy), networks, cancellation).RunAsync(steps);
+        var unused = steps.Used is { } used ? DeploymentFiles.UnusedAfter(before, copy.View, used) : null;
+        var hasForecast = steps.WantsForecast && check.Refusals.Count == 0;
+        var forecast = hasForecast ? await StackForecast.OfAsync(before, steps, access, networks, cancellation) : null;
+        await context.WriteJsonAsync(check with { Unused = unused, Forecast = forecast }, StackJson.Default.StackCheck);
     }
 
     private static async Task PathsAsync(HttpContext context, ManagerAccess access)

@@ -27,19 +27,7 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
     {
         var start = copy.Store.View;
         await TryAsync("service", steps.Removed, name => name, name => copy.Services.RemoveAsync(name, cancellation));
-        await TryAsync("network", steps.Networks, network => network.Name, CreateAsync);
-        await TryAsync(
-            "secret",
-            steps.Secrets,
-            secret => secret.Name,
-            secret => copy.Payloads(PayloadKind.Secret).CreateAsync(SecretEndpoints.ReadSecret(secret).Spec, cancellation)
-        );
-        await TryAsync(
-            "config",
-            steps.Configs,
-            config => config.Name,
-            config => copy.Payloads(PayloadKind.Config).CreateAsync(SecretEndpoints.ReadConfig(config).Spec, cancellation)
-        );
+        await CreateObjectsAsync(steps);
 
         // The services would only miss what was refused.
         if (_check.Refusals.Count == 0)
@@ -61,6 +49,59 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
             Nodes = VolumeControl.NodesFor(copy.Store.View, (steps.Filled ?? []).OfType<string>()),
         };
     }
+
+    /// <summary>Makes the requests of the real deployment, which leave the order of its steps and its jobs to the leader's loops.</summary>
+    /// <param name="steps">Have passed <see cref="RunAsync"/> on the same state.</param>
+    internal async Task BeginAsync(StackSteps steps)
+    {
+        if (!steps.IsRecorded)
+        {
+            await RunAsync(steps);
+            return;
+        }
+
+        await CreateObjectsAsync(steps);
+        List<Model.ServiceSpec> specs = [];
+        foreach (var service in (steps.Services ?? []).OfType<ServiceSpec>())
+        {
+            specs.Add(await ReadAsync(service, copy.Store.View));
+        }
+
+        var release = new StackRelease(steps.Used?.Stack ?? "", specs)
+        {
+            Removed = [.. (steps.Used?.Removed ?? []).OfType<string>()],
+            InTheWay = [.. (steps.Removed ?? []).OfType<string>()],
+            StopsJobs = steps.StopJobs,
+
+            // The check has marked rejected images, and the client knows which of them a build replaces.
+            AllowsRejected = true,
+        };
+        await copy.ServicesWith(name => NetworkEndpoints.FindName(networks, name)).Deployments.DeployAsync(release, cancellation);
+    }
+
+    private async Task CreateObjectsAsync(StackSteps steps)
+    {
+        await TryAsync("network", steps.Networks, network => network.Name, CreateAsync);
+        await TryAsync(
+            "secret",
+            steps.Secrets,
+            secret => secret.Name,
+            secret => copy.Payloads(PayloadKind.Secret).CreateAsync(SecretEndpoints.ReadSecret(secret).Spec, cancellation)
+        );
+        await TryAsync(
+            "config",
+            steps.Configs,
+            config => config.Name,
+            config => copy.Payloads(PayloadKind.Config).CreateAsync(SecretEndpoints.ReadConfig(config).Spec, cancellation)
+        );
+    }
+
+    private Task<Model.ServiceSpec> ReadAsync(ServiceSpec asked, StoreView view) =>
+        copy.PinImageAsync(
+            WithIds(ServiceSpecReader.Read(asked, networks), view),
+            view.Services.FindByName(asked.Name ?? "")?.Spec,
+            cancellation
+        );
 
     private Task CheckAddressesAsync(StoreView before)
     {
@@ -130,7 +171,7 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
     {
         var view = copy.Store.View;
         var before = view.Services.FindByName(asked.Name ?? "");
-        var spec = await copy.PinImageAsync(WithIds(ServiceSpecReader.Read(asked, networks), view), before?.Spec, cancellation);
+        var spec = await ReadAsync(asked, view);
         var control = copy.ServicesWith(name => NetworkEndpoints.FindName(networks, name));
         control = isRecorded ? control.InDeployment() : control;
         string[] warnings = [.. ServiceEndpoints.WarningsOf(view, spec, before?.Spec)];

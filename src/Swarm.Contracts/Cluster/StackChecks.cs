@@ -85,6 +85,12 @@ public sealed record StackSteps(
 {
     /// <summary>Asks for <see cref="StackCheck.Unused"/>.</summary>
     public UsedVersions? Used { get; init; }
+
+    /// <summary>Asks for <see cref="StackCheck.Forecast"/>.</summary>
+    public bool WantsForecast { get; init; }
+
+    /// <summary>Whether the deployment stops running jobs, which only the forecast needs.</summary>
+    public bool StopJobs { get; init; }
 }
 
 /// <summary>The names of the secrets and configs that a deployment uses.</summary>
@@ -96,6 +102,9 @@ public sealed record StackCheck(List<StackRefusal> Refusals, List<ServiceChange>
 {
     /// <summary>The versions that go once the deployment has completed, such as "secret shop_key".</summary>
     public string[]? Unused { get; init; }
+
+    /// <summary>What would happen to the tasks. Is <c>null</c> if a step is refused, and from a manager of 1.4.</summary>
+    public DryRunResult? Forecast { get; init; }
 }
 
 public sealed record StackRefusal(string Kind, string Name, string Message);

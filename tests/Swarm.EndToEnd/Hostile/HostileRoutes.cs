@@ -228,6 +228,17 @@ internal static class HostileRoutes
         new("DELETE", "/services/{name}", []),
         new("POST", "/services/{name}/update", ["version", "registryAuthFrom", "rollback"], Service),
         new("GET", "/services/{name}/history", []),
+        new(
+            "POST",
+            "/swarm/dry-run",
+            [],
+            """
+            {"CreateServices":[{"Name":"tried","TaskTemplate":{"ContainerSpec":{"Image":"a"}},"Mode":{"Replicated":{"Replicas":1}}}],
+            "UpdateServices":[{"ID":"tried","Spec":{"Name":"tried","TaskTemplate":{"ContainerSpec":{"Image":"b"}}}}],
+            "RollBackServices":[{"ID":"tried","LastChange":true}]}
+            """
+        ),
+        new("POST", "/swarm/dry-run", [], """{"UpdateNodes":[{"ID":"a","Spec":{}}],"RemoveNodes":[{"ID":"a","Force":true}]}"""),
         new("GET", "/swarm/stacks/{name}/deployments", []),
         new("GET", "/swarm/stacks/shop/deployments/{name}", []),
         new("GET", "/swarm/stacks/shop/deployments/{name}/output", ["job"]),

@@ -1,0 +1,106 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Swarm.Api.Http;
+using Swarm.Api.Membership;
+using Swarm.Api.Networks;
+using Swarm.Api.Nodes;
+using Swarm.Api.Services;
+using Swarm.Api.Wire;
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Forecasts;
+using Swarm.Manager.Inventory;
+
+namespace Swarm.Api.DryRuns;
+
+/// <summary>
+/// POST /swarm/dry-run, an extension of Docker's API. It is a route of its own, because an engine that does not know a parameter of the
+/// real request would ignore it, and make the change.
+/// </summary>
+internal static class DryRunEndpoint
+{
+    internal static void Map(IEndpointRouteBuilder routes, ManagerAccess access, INetworkCatalog networks) =>
+        routes.MapPost("/swarm/dry-run", context => RespondAsync(context, access, networks));
+
+    private static async Task RespondAsync(HttpContext context, ManagerAccess access, INetworkCatalog networks)
+    {
+        var cancellation = context.RequestAborted;
+        var asked = await context.ReadJsonAsync(DryRunJson.Default.DryRunRequest) ?? new DryRunRequest();
+        foreach (var removal in Each(asked.RemoveNodes))
+        {
+            // A real removal waits too, so it does not refuse a node that was just demoted.
+            var node = (await access.ReadAsync(cancellation)).Node(removal.ID ?? "");
+            await Departures.WaitForDemotionAsync(access.Store, node.Id, access.Time, cancellation);
+        }
+
+        var before = await access.ReadAsync(cancellation);
+        List<string> warnings = [];
+        var forecast = await Forecaster.RunAsync(before, copy => ChangeAsync(access.On(copy)), cancellation);
+        await context.WriteJsonAsync(DryRunWriter.Write(before, forecast, warnings), DryRunJson.Default.DryRunResult);
+
+        async Task ChangeAsync(ManagerAccess trial)
+        {
+            warnings.AddRange(await ChangeServicesAsync(context, asked, trial, networks));
+            warnings.AddRange(await ChangeNodesAsync(asked, trial, cancellation));
+        }
+    }
+
+    /// <returns>The warnings.</returns>
+    private static async Task<List<string>> ChangeServicesAsync(
+        HttpContext context,
+        DryRunRequest asked,
+        ManagerAccess trial,
+        INetworkCatalog networks
+    )
+    {
+        List<string> warnings = [];
+        var requests = new ServiceRequests(context, trial, networks);
+        foreach (var spec in Each(asked.CreateServices))
+        {
+            warnings.AddRange((await requests.CreateAsync(Adapted(spec))).Warnings ?? []);
+        }
+
+        foreach (var update in Each(asked.UpdateServices))
+        {
+            var service = trial.Store.View.Service(update.ID ?? "");
+            var own = await requests.UpdateAsync(service.Id, service.Meta.Version, Adapted(update.Spec), fromPrevious: false);
+            warnings.AddRange(own ?? []);
+        }
+
+        foreach (var rollback in Each(asked.RollBackServices))
+        {
+            var service = trial.Store.View.Service(rollback.ID ?? "");
+            var (version, cancellation) = (service.Meta.Version, context.RequestAborted);
+            var own = await RevisionEndpoints.ReturnToPreviousAsync(trial, service.Id, version, rollback.LastChange, cancellation);
+            warnings.AddRange(own ?? []);
+        }
+
+        return warnings;
+
+        ServiceSpec Adapted(ServiceSpec? sent) => LegacyServiceClients.Adapt(sent ?? new ServiceSpec(), context.ApiVersion());
+    }
+
+    /// <returns>The warnings.</returns>
+    private static async Task<List<string>> ChangeNodesAsync(DryRunRequest asked, ManagerAccess trial, CancellationToken cancellation)
+    {
+        foreach (var update in Each(asked.UpdateNodes))
+        {
+            var wanted = NodeMapping.Read(update.Spec ?? new NodeSpec());
+            var node = trial.Store.View.Node(update.ID ?? "");
+            await trial.Nodes.UpdateAsync(node.Id, node.Meta.Version, wanted, cancellation);
+        }
+
+        List<string> warnings = [];
+        foreach (var removal in Each(asked.RemoveNodes))
+        {
+            var node = trial.Store.View.Node(removal.ID ?? "");
+            warnings.AddRange(Departures.WarningsOf(trial.Store.View, node.Id));
+            await trial.Nodes.RemoveAsync(node.Id, removal.Force, cancellation);
+        }
+
+        return warnings;
+    }
+
+    /// <summary>JSON may have null in place of a list, and of its items.</summary>
+    private static IEnumerable<T> Each<T>(T[]? items) => (items ?? []).OfType<T>();
+}

@@ -1,0 +1,96 @@
+using System.Net;
+using System.Text.Json;
+using Swarm.Model;
+
+namespace Swarm.Api.Tests;
+
+public sealed class DryRunTests
+{
+    private const string Route = "/swarm/dry-run";
+    private const string Web = """{"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"busybox"}}}""";
+    private const string Global = """{"Name":"web","Mode":{"Global":{}},"TaskTemplate":{"ContainerSpec":{"Image":"busybox"}}}""";
+    private const string Demoted = """{"Role":"worker","Availability":"active"}""";
+
+    [Fact]
+    public async Task New_service_is_placed_and_not_created()
+    {
+        await using var host = await ClusterHost.StartManagerAsync();
+        var index = host.Store.View.Index;
+
+        var result = await host.PostAsync(Route, "{\"CreateServices\":[" + Web + "]}");
+
+        Assert.Equal("web.1 would start on n1", LineOf(result));
+        var task = Assert.Single(result.GetProperty("Tasks").EnumerateArray());
+        Assert.Equal("start", task.GetProperty("Action").GetString());
+        Assert.Equal(FakeNode.NodeId, task.GetProperty("ToNodeID").GetString());
+        Assert.Equal(index, host.Store.View.Index);
+    }
+
+    [Fact]
+    public async Task Removed_node_keeps_its_name_in_the_answer_and_stays()
+    {
+        await using var host = await ClusterHost.StartManagerAsync();
+        await host.PostAsync("/services/create", Web, HttpStatusCode.Created);
+        var worker = new Node
+        {
+            Id = "worker",
+            Description = new() { Hostname = "w1" },
+            Status = new() { State = NodeState.Ready },
+        };
+        await host.CommitAsync(all => all.Create(worker).Create(ServiceTasks.Running(host.Store.View.Services.Single(), 1, worker.Id)));
+        var index = host.Store.View.Index;
+
+        var result = await host.PostAsync(Route, """{"RemoveNodes":[{"ID":"w1","Force":true}]}""");
+
+        Assert.Contains("move from w1 to n1", LineOf(result));
+        Assert.Equal(index, host.Store.View.Index);
+    }
+
+    [Theory]
+    [InlineData("POST", "/services/create", Web, "{\"CreateServices\":[" + Web + "]}")]
+    [InlineData("POST", "/services/create", "{}", "{\"CreateServices\":[{}]}")]
+    [InlineData("POST", "/services/web/update", Global, "{\"UpdateServices\":[{\"ID\":\"web\",\"Spec\":" + Global + "}]}")]
+    [InlineData("POST", "/services/none/update", Web, "{\"UpdateServices\":[{\"ID\":\"none\",\"Spec\":" + Web + "}]}")]
+    [InlineData("POST", "/services/web/update?rollback=previous", Web, "{\"RollBackServices\":[{\"ID\":\"web\"}]}")]
+    [InlineData("POST", "/nodes/n1/update", Demoted, "{\"UpdateNodes\":[{\"ID\":\"n1\",\"Spec\":" + Demoted + "}]}")]
+    [InlineData("DELETE", "/nodes/n1", null, "{\"RemoveNodes\":[{\"ID\":\"n1\"}]}")]
+    [InlineData("DELETE", "/nodes/other", null, "{\"RemoveNodes\":[{\"ID\":\"other\"}]}")]
+    public async Task Refusal_is_that_of_the_real_request(string method, string path, string? body, string tried)
+    {
+        await using var host = await ClusterHost.StartManagerAsync();
+        await host.PostAsync("/services/create", Web, HttpStatusCode.Created);
+        var separator = path.Contains('?', StringComparison.Ordinal) ? '&' : '?';
+        var version = host.Store.View.Services.Single().Meta.Version;
+
+        var real = await host.ErrorAsync(new HttpMethod(method), $"{path}{separator}version={version}", body);
+
+        Assert.Equal(real, await host.ErrorAsync(HttpMethod.Post, Route, tried));
+    }
+
+    [Theory]
+    [InlineData("true")]
+    [InlineData("false")]
+    public async Task Check_of_a_stack_places_its_tasks_only_on_request(string isRecorded)
+    {
+        await using var host = await ClusterHost.StartManagerAsync();
+        const string steps = """
+            "Used":{"Stack":"shop"},
+            "Networks":[{"Name":"shop_default","Driver":"overlay"}],
+            "Secrets":[{"Name":"shop_key","Data":"YQ=="}],
+            "Services":[{"Name":"shop_web","Labels":{"com.docker.stack.namespace":"shop"},"TaskTemplate":{
+            "Networks":[{"Target":"shop_default"}],
+            "ContainerSpec":{"Image":"busybox","Secrets":[{"SecretName":"shop_key","File":{"Name":"key","UID":"0","GID":"0"}}]}}}]}
+            """;
+        var index = host.Store.View.Index;
+
+        var plain = await host.PostAsync("/swarm/stack/check", "{\"IsRecorded\":" + isRecorded + "," + steps);
+        var check = await host.PostAsync("/swarm/stack/check", "{\"WantsForecast\":true,\"IsRecorded\":" + isRecorded + "," + steps);
+
+        Assert.False(plain.TryGetProperty("Forecast", out _));
+        Assert.Equal("[]", check.GetProperty("Refusals").GetRawText());
+        Assert.Equal("shop_web.1 would start on n1", LineOf(check.GetProperty("Forecast")));
+        Assert.Equal(index, host.Store.View.Index);
+    }
+
+    private static string? LineOf(JsonElement result) => result.GetProperty("Lines")[0].GetString();
+}
