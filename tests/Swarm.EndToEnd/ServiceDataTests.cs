@@ -19,6 +19,28 @@ public sealed class ServiceDataTests(LabFixture lab) : IClassFixture<LabFixture>
     }
 
     [Fact]
+    public async Task Drain_and_scale_do_what_their_dry_runs_have_said()
+    {
+        await CreateOnAsync("w1");
+        await OkAsync("service update -d --constraint-add node.role==worker db");
+        await OkAsync("service create -d --name web --replicas 0 --stop-signal KILL busybox sleep infinity");
+
+        var drain = await OkAsync("node update --dry-run --availability drain --wait w1");
+        Assert.Matches("db.1 would (probably )?move from w1 to w2", drain);
+        Assert.Contains($"Data of db would move from w1 to w2: volume {_volume}", drain);
+        Assert.Matches("Service db would (probably )?have no running task for a while", drain);
+        Assert.Equal("active", await OkAsync("node inspect --format {{.Spec.Availability}} w1"));
+        await OkAsync("node update --availability drain --wait w1");
+        await LogAsync("started on w1, stopped on w1, started on w2");
+
+        var scale = await OkAsync("service scale --dry-run web=1");
+        Assert.Equal("", await OkAsync("service ps -q web"));
+        Assert.DoesNotContain("dry-run", await OkAsync("audit"));
+        await OkAsync("service scale web=1");
+        Assert.Equal("web.1 would start on " + await OkAsync("service ps --format {{.Node}} web"), scale);
+    }
+
+    [Fact]
     public async Task Data_moves_with_a_constraint_a_command_and_a_drain()
     {
         await CreateOnAsync("w1");

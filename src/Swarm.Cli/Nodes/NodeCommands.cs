@@ -65,9 +65,17 @@ internal static class NodeCommands
     {
         var flags = new FlagSet();
         var force = flags.Switch("force", 'f', "Remove the node although it is not down, or has the last copy of data");
+        var dryRun = new DryRunFlag(flags);
         return new Command("NODE [NODE...]", "Remove one or more nodes from the cluster", flags, ArgumentCount.AtLeast(1), call =>
-            call.ForEachAsync(name => call.Session.Engine.RemoveNodeAsync(name, force.Value, call.Session.Warn, call.Cancellation))
-        );
+        {
+            if (dryRun.IsOn)
+            {
+                var removals = call.Arguments.Select(name => new TriedNodeRemoval(name, force.Value));
+                return DryRunFlag.ShowAsync(call, new DryRunRequest { RemoveNodes = [.. removals] });
+            }
+
+            return call.ForEachAsync(name => call.Session.Engine.RemoveNodeAsync(name, force.Value, call.Session.Warn, call.Cancellation));
+        });
     }
 
     public static Command Update()
@@ -78,35 +86,28 @@ internal static class NodeCommands
         var removed = flags.List("label-rm", null, "Remove a label of the node");
         var role = flags.Text("role", null, "Role of the node: worker or manager");
         var wait = flags.Switch("wait", null, "With --availability drain: wait until the node's tasks run elsewhere");
+        var dryRun = new DryRunFlag(flags);
         return new Command("NODE", "Change a node", flags, ArgumentCount.Exactly(1), async call =>
         {
+            if (wait.Value && !availability.Value.Equals("drain", StringComparison.OrdinalIgnoreCase))
+            {
+                throw new CommandException("--wait needs --availability drain");
+            }
+
+            if (dryRun.IsOn)
+            {
+                var found = await FindAsync(call);
+                return await DryRunFlag.ShowAsync(call, new DryRunRequest { UpdateNodes = [new(found.ID, Changed(found.Spec!))] });
+            }
+
             DrainWait? drain = null;
             if (wait.Value)
             {
-                if (!availability.Value.Equals("drain", StringComparison.OrdinalIgnoreCase))
-                {
-                    throw new CommandException("--wait needs --availability drain");
-                }
-
-                var node = await call.Session.Engine.NodeAsync(await IdAsync(call, call.Arguments[0]), call.Cancellation);
-                drain = new DrainWait(call.Session, node.ID);
+                drain = new DrainWait(call.Session, (await FindAsync(call)).ID);
                 await drain.BeginAsync(call.Cancellation);
             }
 
-            await ChangeAsync(call, call.Arguments[0], spec =>
-            {
-                if (removed.Value.FirstOrDefault(label => spec.Labels?.ContainsKey(label) != true) is { } missing)
-                {
-                    throw new CommandException($"key {missing} doesn't exist in node's labels");
-                }
-
-                return spec with
-                {
-                    Availability = availability.IsSet ? availability.Value : spec.Availability,
-                    Role = role.IsSet ? role.Value : spec.Role,
-                    Labels = SpecParts.Merge(SpecParts.Without(spec.Labels, removed.Value), added.Value),
-                };
-            });
+            await ChangeAsync(call, call.Arguments[0], Changed);
             if (drain is not null)
             {
                 await drain.RunAsync(call.Cancellation);
@@ -115,6 +116,24 @@ internal static class NodeCommands
             await call.Session.Out.WriteLineAsync(call.Arguments[0]);
             return 0;
         });
+
+        static async Task<Node> FindAsync(Invocation call) =>
+            await call.Session.Engine.NodeAsync(await IdAsync(call, call.Arguments[0]), call.Cancellation);
+
+        NodeSpec Changed(NodeSpec spec)
+        {
+            if (removed.Value.FirstOrDefault(label => spec.Labels?.ContainsKey(label) != true) is { } missing)
+            {
+                throw new CommandException($"key {missing} doesn't exist in node's labels");
+            }
+
+            return spec with
+            {
+                Availability = availability.IsSet ? availability.Value : spec.Availability,
+                Role = role.IsSet ? role.Value : spec.Role,
+                Labels = SpecParts.Merge(SpecParts.Without(spec.Labels, removed.Value), added.Value),
+            };
+        }
     }
 
     public static Command Promote() => ChangeRole("Make one or more nodes managers", "manager", "promoted to a manager in the swarm");

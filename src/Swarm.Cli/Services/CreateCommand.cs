@@ -12,6 +12,7 @@ internal static class CreateCommand
         "--constraint",
         "--mount",
         "--detach",
+        "--dry-run",
         "--with-registry-auth",
     ];
 
@@ -23,6 +24,7 @@ internal static class CreateCommand
         var mode = flags.Text("mode", null, "Mode of the service: replicated, global, replicated-job or global-job", "replicated");
         var name = flags.Text("name", null, "Name of the service");
         var replicas = flags.Number("replicas", null, "Number of tasks", "uint");
+        var dryRun = new DryRunFlag(flags);
         var wait = new WaitFlags(flags);
         return new Command("IMAGE [COMMAND] [ARG...]", "Create a service", flags, ArgumentCount.AtLeast(1), async call =>
         {
@@ -39,6 +41,11 @@ internal static class CreateCommand
             }.Container(_ => new ContainerSpec { Init = false, Args = call.Arguments.Count > 1 ? [.. call.Arguments.Skip(1)] : null });
             var (spec, credentials) = await service.ApplyAsync(call, bare, image: call.Arguments[0]);
             Check(spec);
+            if (dryRun.IsOn)
+            {
+                return await DryRunFlag.ShowAsync(call, new DryRunRequest { CreateServices = [spec] }, credentials);
+            }
+
             var created = await session.Engine.CreateServiceAsync(spec, call.Cancellation, credentials);
             foreach (var warning in created.Warnings ?? [])
             {

@@ -13,18 +13,19 @@ internal static class UpdateCommand
         var maxConcurrent = flags.Number("max-concurrent", null, "Tasks of a job that run at once", "uint");
         var replicas = flags.Number("replicas", null, "Number of tasks", "uint");
         var rollback = flags.Switch("rollback", null, "Return to the previous specification");
+        var dryRun = new DryRunFlag(flags);
         var wait = new WaitFlags(flags);
         return new Command("SERVICE", "Change a service", flags, ArgumentCount.Exactly(1), async call =>
         {
             var session = call.Session;
             if (rollback.Value)
             {
-                if (flags.All.Any(flag => flag.IsSet && flag.Name is not ("rollback" or "detach" or "quiet")))
+                if (flags.All.Any(flag => flag.IsSet && flag.Name is not ("rollback" or "detach" or "quiet" or "dry-run")))
                 {
                     throw new CommandException("other flags may not be combined with --rollback");
                 }
 
-                return await RevisionCommands.RollbackAsync(call, wait, revision: null);
+                return await (dryRun.IsOn ? TryRollbackAsync(call) : RevisionCommands.RollbackAsync(call, wait, revision: null));
             }
 
             var name = call.Arguments[0];
@@ -42,6 +43,11 @@ internal static class UpdateCommand
                 spec = spec with { Mode = spec.Mode with { ReplicatedJob = job with { MaxConcurrent = (ulong)most } } };
             }
 
+            if (dryRun.IsOn)
+            {
+                return await DryRunFlag.ShowAsync(call, new DryRunRequest { UpdateServices = [new(found.ID, spec)] }, credentials);
+            }
+
             var answer = await session.Engine.UpdateServiceAsync(found, spec, call.Cancellation, credentials);
             foreach (var warning in answer.Warnings ?? [])
             {
@@ -57,6 +63,7 @@ internal static class UpdateCommand
     public static Command ScaleServices()
     {
         var flags = new FlagSet();
+        var dryRun = new DryRunFlag(flags);
         var wait = new WaitFlags(flags, isScaling: true);
         return new Command(
             "SERVICE=REPLICAS [SERVICE=REPLICAS...]",
@@ -70,14 +77,18 @@ internal static class UpdateCommand
                     _ = Replicas(argument);
                 }
 
+                if (dryRun.IsOn)
+                {
+                    return await TryScaleAsync(call);
+                }
+
                 var (scaled, before) = (new List<string>(), new List<Service>());
                 var status = await call.ForEachAsync(async argument =>
                 {
                     var (name, replicas) = Replicas(argument);
                     var found = await call.Session.Engine.ServiceAsync(name, call.Cancellation);
-                    if (found.UpdateStatus?.State is "paused" or "rollback_paused" && found.Spec!.Mode?.Replicated?.Replicas == replicas)
+                    if (WouldOnlyContinue(found, replicas))
                     {
-                        // The engine takes an unchanged spec as the request to continue.
                         return $"{name} has {replicas} replicas already, and its update stays paused";
                     }
 
@@ -109,6 +120,35 @@ internal static class UpdateCommand
             }
         );
     }
+
+    private static async Task<int> TryRollbackAsync(Invocation call)
+    {
+        var found = await call.Session.Engine.ServiceAsync(call.Arguments[0], call.Cancellation);
+        var rollback = new TriedRollback(found.ID, LastChange: !call.Session.IsDocker);
+        return await DryRunFlag.ShowAsync(call, new DryRunRequest { RollBackServices = [rollback] });
+    }
+
+    /// <summary>The services compete for the same nodes, so they share one dry run.</summary>
+    private static async Task<int> TryScaleAsync(Invocation call)
+    {
+        List<TriedServiceUpdate> updates = [];
+        var status = await call.ForEachAsync(async argument =>
+        {
+            var (name, replicas) = Replicas(argument);
+            var found = await call.Session.Engine.ServiceAsync(name, call.Cancellation);
+            if (!WouldOnlyContinue(found, replicas))
+            {
+                updates.Add(new(found.ID, Scale(found.Spec!, replicas, name)));
+            }
+
+            return null;
+        });
+        return status == 0 ? await DryRunFlag.ShowAsync(call, new DryRunRequest { UpdateServices = [.. updates] }) : status;
+    }
+
+    /// <summary>The engine takes an unchanged spec as the request to continue a paused update.</summary>
+    private static bool WouldOnlyContinue(Service service, ulong replicas) =>
+        service.UpdateStatus?.State is "paused" or "rollback_paused" && service.Spec!.Mode?.Replicated?.Replicas == replicas;
 
     private static (string Name, ulong Replicas) Replicas(string argument)
     {

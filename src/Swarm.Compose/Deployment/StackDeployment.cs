@@ -74,7 +74,7 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
     public async Task DescribeAsync(CancellationToken cancellation)
     {
         var history = await HistoryAsync(cancellation);
-        var plan = await StackPlan.MakeAsync(client, stack, options, cancellation);
+        var plan = (await StackPlan.MakeAsync(client, stack, options, cancellation)) with { DryRun = Request };
         var check = (await plan.CheckAsync(client, SpecsOf(plan, history), cancellation)).Check
             ?? throw new ComposeException("this engine cannot do a dry run: that needs Swarm's daemon");
         RefuseRejected(check, plan.Stack, areBuilt: false);
@@ -82,6 +82,28 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
         check.Services.SelectMany(change => change.Warnings, (change, text) => $"{change.Name}: {text}").ToList().ForEach(_output.Warn);
         plan.Project?.Uploads.ForEach(upload => _output.Say($"Would send {DataUploads.TextOf(upload, upload.Open(cancellation).Size)}"));
         plan.Describe(check).ToList().ForEach(_output.Say);
+        DescribeTasks(plan, check.Forecast);
+    }
+
+    private void DescribeTasks(StackPlan plan, DryRunResult? forecast)
+    {
+        if (forecast is null)
+        {
+            _output.Warn("this manager cannot say which tasks would start, move, stop and wait: that needs Swarm 1.5 or later");
+            return;
+        }
+
+        forecast.Warnings.ToList().ForEach(_output.Warn);
+        if (plan.Stack.Builds.Count > 0 && plan.Deployed.Count > 0)
+        {
+            _output.Warn("the dry run builds nothing, so it leaves out the tasks that only a new build would replace");
+        }
+
+        // The lines of the services have said already that nothing happens.
+        if (forecast is not { Tasks: [], Data: [], Outages: [] })
+        {
+            forecast.Lines.ToList().ForEach(_output.Say);
+        }
     }
 
     /// <summary>Only the new images show which tasks are replaced, and whether the managers will refuse one as rejected.</summary>

@@ -17,8 +17,10 @@ internal sealed record GeneratedLine(
     [
         "service create --detach",
         "service create --device",
+        "service create --dry-run",
         "service create --privileged",
         "service update --detach",
+        "service update --dry-run",
         "service update --group",
         "stack deploy --dry-run",
         "stack deploy --allow-rejected",

@@ -116,7 +116,9 @@ public sealed class ProjectTests : ProjectLab
         Write("key", "second");
         const string web = "  web: {<<: *box, environment: [KEY=second], ports: [80:80]}\n";
         Compose(web + "  new: {<<: *box, volumes: ['./key:/key:ro']}");
-        Assert.Equal(
+        var described = await DeployAsync("--dry-run", "--prune");
+        Assert.Matches("(?s)shop_new.1 would .*start on .*shop_old.1 would .*stop on ", described);
+        Assert.StartsWith(
             """
             SERVICE   MOUNT        KIND    WRITES      FAILS OVER   RULES
             new       ./key:/key   files   read-only   yes          read-only, copies
@@ -125,7 +127,8 @@ public sealed class ProjectTests : ProjectLab
             Would update service shop_web, and restart its tasks: Env.KEY
             Would create service shop_new
             """,
-            await DeployAsync("--dry-run", "--prune")
+            described,
+            StringComparison.Ordinal
         );
 
         Compose(web + "  new: {<<: *box, volumes: ['./key:/key'], ports: [80:80]}");
