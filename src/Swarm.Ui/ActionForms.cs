@@ -22,12 +22,13 @@ internal sealed class ActionForms(IObjectStore store, ClusterActions actions, Pa
     {
         if (!HttpMethods.IsPost(context.Request.Method) || !context.Request.HasFormContentType)
         {
-            await show(Confirmation(action, problem: ""), StatusCodes.Status200OK);
+            await show(Confirmation(action, await PreviewAsync(), problem: ""), StatusCodes.Status200OK);
             return;
         }
 
         var form = await context.Request.ReadFormAsync(context.RequestAborted);
-        var problem = await TryRunAsync(action, form, PageAudit.NameOf(visitor.Session));
+        var preview = await PreviewAsync();
+        var problem = await TryRunAsync(action, preview, form, PageAudit.NameOf(visitor.Session));
         var details = $"{action.Target.Kind}={action.Target.Name}" + (ReplicasIn(form) is { } count ? $" replicas={count}" : "");
         audit.Add(
             context,
@@ -42,16 +43,23 @@ internal sealed class ActionForms(IObjectStore store, ClusterActions actions, Pa
         }
         else
         {
-            await show(Confirmation(action, problem), StatusCodes.Status409Conflict);
+            await show(Confirmation(action, preview, problem), StatusCodes.Status409Conflict);
         }
+
+        Task<Preview> PreviewAsync() => Preview.OfAsync(store.View, action, context.RequestAborted);
     }
 
     /// <summary>Returns why the action failed, or <c>null</c>.</summary>
-    private static async Task<string?> TryRunAsync(PageAction action, IFormCollection form, string author)
+    private static async Task<string?> TryRunAsync(PageAction action, Preview preview, IFormCollection form, string author)
     {
         if (form["state"] != action.Target.State)
         {
             return $"Nothing was done, because the {action.Target.Kind} has changed meanwhile. This page shows its present state.";
+        }
+
+        if (form["preview"].ToString() != preview.Digest)
+        {
+            return "Nothing was done, because the action would now have another effect. This page shows the present one.";
         }
 
         if (action.Replicas is not null && ReplicasIn(form) is null)
@@ -74,7 +82,7 @@ internal sealed class ActionForms(IObjectStore store, ClusterActions actions, Pa
     private static ulong? ReplicasIn(IFormCollection form) =>
         ulong.TryParse(form["replicas"].ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : null;
 
-    private static Page Confirmation(PageAction action, string problem)
+    private static Page Confirmation(PageAction action, Preview preview, string problem)
     {
         var input = action.Replicas is { } replicas
             ? Html.Of(
@@ -88,8 +96,9 @@ internal sealed class ActionForms(IObjectStore store, ClusterActions actions, Pa
         {
             Fixed = $"""
                 <p class="banner" role="alert">{problem}</p>
-                {action.Effect}
+                {action.Effect}{preview.Text}
                 <form id="confirm" class="actions" method="post">
+                <input type="hidden" name="preview" value="{preview.Digest}">
                 <input type="hidden" name="state" value="{action.Target.State}">{input}
                 <button>{action.Label}</button><a href="{action.Target.Path}">Cancel</a>
                 </form>

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -106,15 +107,30 @@ public sealed class ActionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Drain_names_the_tasks_that_fit_no_other_node()
+    public async Task Drain_shows_where_the_tasks_go_and_is_confirmed_as_shown()
     {
-        var pinned = Web.Spec.Task with { Placement = new() { Constraints = ["node.id==a"] } };
-        await AddAsync(NodeState.Ready, TaskOf("t1", 1), TaskOf("t2", 2) with { Spec = pinned });
+        await AddAsync(NodeState.Ready, TaskOf("t1", 1), TaskOf("t2", 2));
 
-        Assert.Matches(
-            "(?s)leave it: web.1, web.2.*No other node can take web.2.<",
-            (await _page.SendAsync(_page.Tokens, "actions/drain/a")).Text
-        );
+        var (_, shown) = await _page.SendAsync(_page.Tokens, "actions/drain/a");
+
+        Assert.Matches("web.2 would (probably )?move from a to b", shown);
+        Assert.Equal(NodeAvailability.Active, _page.Store.View.Nodes.Find("a")!.Spec.Availability);
+        Assert.Equal(303, (await _page.SendAsync(_page.Tokens, "actions/drain/a", FormOf(shown))).Status);
+        Assert.Equal(NodeAvailability.Drain, _page.Store.View.Nodes.Find("a")!.Spec.Availability);
+    }
+
+    [Fact]
+    public async Task Drain_with_an_outdated_preview_only_shows_the_new_one()
+    {
+        await AddAsync(NodeState.Ready, TaskOf("t1", 1), TaskOf("t2", 2));
+        var (_, outdated) = await _page.SendAsync(_page.Tokens, "actions/drain/a");
+        await new Manager.Control.NodeControl(_page.Store).SetAvailabilityAsync("b", NodeAvailability.Pause, CancellationToken.None);
+
+        var (status, shown) = await _page.SendAsync(_page.Tokens, "actions/drain/a", FormOf(outdated));
+
+        Assert.Equal((409, NodeAvailability.Active), (status, _page.Store.View.Nodes.Find("a")!.Spec.Availability));
+        Assert.Matches("(?s)Nothing was done.*wait for a", shown);
+        Assert.Equal(303, (await _page.SendAsync(_page.Tokens, "actions/drain/a", FormOf(shown))).Status);
     }
 
     [Fact]
@@ -185,6 +201,13 @@ public sealed class ActionTests : IAsyncLifetime
         var nodes = new StoreTransaction().Create(node).Create(node with { Id = "b" });
         await _page.Store.CommitAsync(tasks.Aggregate(nodes, (all, task) => all.Create(task)), CancellationToken.None);
     }
+
+    /// <summary>Returns what a browser sends for the hidden fields of a page.</summary>
+    private static string FormOf(string page) =>
+        string.Join(
+            '&',
+            Regex.Matches(page, @"type=""hidden"" name=""(\w+)"" value=""(\w*)""").Select(field => $"{field.Groups[1]}={field.Groups[2]}")
+        );
 
     private static ServiceSpec SpecWith(string key) =>
         new()

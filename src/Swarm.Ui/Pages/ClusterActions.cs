@@ -36,7 +36,7 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
             return LabelsOf(service).Select(label => Of(view, service, label)).Concat(ReturnsOf(view, service));
         }
 
-        return view.Nodes.Find(id) is { } node ? Of(view, node) : [];
+        return view.Nodes.Find(id) is { } node ? Of(node) : [];
     }
 
     /// <inheritdoc cref="StackPages.ActionOf"/>
@@ -139,17 +139,20 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
         );
     }
 
-    private PageAction[] Of(StoreView view, Node node)
+    private PageAction[] Of(Node node)
     {
         var target = new ActionTarget("node", node.Description.Hostname, $"{node.Spec.Availability}", "nodes");
         return
         [
-            Set(Drain, NodeAvailability.Drain, DrainEffect.Of(view, node)),
+            Set(Drain, NodeAvailability.Drain, $"<p>The node takes no new tasks.</p>"),
             Set(Activate, NodeAvailability.Active, $"<p>The node takes tasks again.</p>"),
         ];
 
         PageAction Set(string label, NodeAvailability availability, Html effect) =>
-            new(label, target, effect, (_, _, end) => nodes.SetAvailabilityAsync(node.Id, availability, end));
+            new(label, target, effect, (_, _, end) => nodes.SetAvailabilityAsync(node.Id, availability, end))
+            {
+                Trial = (copy, end) => new NodeControl(copy).SetAvailabilityAsync(node.Id, availability, end),
+            };
     }
 
     private Task UpdateAsync(Service service, ServiceSpec spec, string author, CancellationToken cancellation)

@@ -1,3 +1,5 @@
+using Swarm.Store;
+
 namespace Swarm.Ui.Pages;
 
 /// <summary>A change that a user can make on the page, as it would be made now.</summary>
@@ -8,6 +10,9 @@ internal sealed record PageAction(string Label, ActionTarget Target, Html Effect
 {
     /// <summary>The present number of replicas, if the user chooses a new one.</summary>
     internal ulong? Replicas { get; init; }
+
+    /// <summary>Makes the change on a copy of the state, if the action has a <see cref="Preview"/>.</summary>
+    internal Func<IObjectStore, CancellationToken, Task>? Trial { get; init; }
 
     internal string Question { get; init; } = $"{Label} {Target.Name}?";
 }
