@@ -4,7 +4,7 @@ using Swarm.Rpc.Dispatch;
 
 namespace Swarm.Daemon.Membership;
 
-/// <summary>Setting the log aside after the cluster was recovered without this manager.</summary>
+/// <summary>Gathers the facts for <see cref="Displacement"/>, and carries out its decisions.</summary>
 internal sealed partial class RoleSwitch
 {
     private const string Displaced = "the swarm was recovered without this manager";
@@ -12,79 +12,80 @@ internal sealed partial class RoleSwitch
     /// <summary>Whether the disk has refused to set the log aside.</summary>
     private volatile bool _mustSetAside;
 
-    private bool IsRefusedWithLog => _refusal is { IsDivergence: false } && HasLog;
-
-    /// <summary>
-    /// Call this before this node takes a role from that cluster: as a worker it would delete the log, and as a manager it would let the
-    /// new leader overwrite it.
-    /// </summary>
+    /// <summary>Call this before this node takes a role from that cluster.</summary>
     /// <param name="current">The managers of the cluster that has this number of <paramref name="recoveries"/>.</param>
     /// <exception cref="IOException">The log could not be moved.</exception>
-    internal async Task YieldToRecoveryAsync(long? recoveries, ImmutableArray<ManagerAddress> current, CancellationToken cancellation)
-    {
-        if (managers.HasMissed(recoveries) && current.All(manager => manager.NodeId != parts.Credentials.Identity.NodeId))
-        {
-            await SetAsideAsync(() => managers.HasMissed(recoveries), cancellation);
-        }
-    }
+    internal Task YieldToRecoveryAsync(long? recoveries, ImmutableArray<ManagerAddress> current, CancellationToken cancellation) =>
+        SettleLogAsync(_ => new DisplacementFacts.Following(managers.HasMissed(recoveries), IsAmong(current)), cancellation);
 
     /// <summary>Call this before asking for a session, which would make the node ready although it cannot follow yet.</summary>
     /// <inheritdoc cref="YieldToRecoveryAsync" path="/exception"/>
     internal Task FinishYieldingAsync(CancellationToken cancellation) =>
-        _mustSetAside ? SetAsideAsync(() => _mustSetAside, cancellation) : Task.CompletedTask;
+        SettleLogAsync(_ => new DisplacementFacts.Asking(_mustSetAside), cancellation);
 
-    /// <summary>Call this before the node leaves. Only the log of a manager that was simply removed may be deleted then.</summary>
+    /// <summary>Call this before the node leaves, which deletes a log that is not set aside.</summary>
     /// <inheritdoc cref="YieldToRecoveryAsync" path="/exception"/>
     internal async Task KeepDisplacedLogAsync(CancellationToken cancellation)
     {
         await FinishYieldingAsync(cancellation);
-        if (IsRefusedWithLog && await AskWhyRefusedAsync(cancellation) is not (IsRemoved: true, HasMissedRecovery: false))
-        {
-            await SetAsideAsync(() => IsRefusedWithLog, cancellation);
-        }
+        await SettleLogAsync(answer => new DisplacementFacts.Refused(IsLeaving: true, HasRefusedLog(), answer), cancellation);
     }
 
-    /// <summary>
-    /// A manager that was removed after the recovery gets neither a session nor a certificate that would tell it of that.
-    /// </summary>
     /// <inheritdoc cref="YieldToRecoveryAsync" path="/exception"/>
-    private async Task YieldIfRemovedByRecoveryAsync(CancellationToken cancellation)
+    private Task YieldIfRemovedByRecoveryAsync(CancellationToken cancellation) =>
+        SettleLogAsync(answer => new DisplacementFacts.Refused(IsLeaving: false, HasRefusedLog(), answer), cancellation);
+
+    private bool IsAmong(ImmutableArray<ManagerAddress> current) =>
+        current.Any(manager => manager.NodeId == parts.Credentials.Identity.NodeId);
+
+    private bool HasRefusedLog() => _refusal is { IsDivergence: false } && HasLog;
+
+    /// <param name="readFacts">Returns the facts as they are now, with the answer of the other nodes if they were asked.</param>
+    private async Task SettleLogAsync(Func<RefusalAnswer?, DisplacementFacts> readFacts, CancellationToken cancellation)
     {
-        if (IsRefusedWithLog && await AskWhyRefusedAsync(cancellation) is (IsRemoved: true, HasMissedRecovery: true))
+        var facts = readFacts(null);
+        RefusalAnswer? answer = null;
+        if (Displacement.Decide(facts).Action == LogAction.Ask)
         {
-            await SetAsideAsync(() => IsRefusedWithLog, cancellation);
+            answer = await AskWhyRefusedAsync(cancellation);
+            facts = ((DisplacementFacts.Refused)facts) with { Answer = answer };
         }
-    }
 
-    private async Task<(bool IsRemoved, bool HasMissedRecovery)> AskWhyRefusedAsync(CancellationToken cancellation)
-    {
-        var inquiry = new RecoveryInquiry(parts.Credentials, managers, manager: null, parts.Time);
-        var (report, heard) = await inquiry.RunAsync(new(), cancellation);
-        return (report.IsRemoved, managers.HasMissed(heard));
-    }
+        if (Displacement.Decide(facts).Action != LogAction.SetAside)
+        {
+            return;
+        }
 
-    /// <param name="isStillDue">Another call may have done it meanwhile, and the node may have begun a new log.</param>
-    private async Task SetAsideAsync(Func<bool> isStillDue, CancellationToken cancellation)
-    {
         await _change.WaitAsync(cancellation);
         try
         {
-            if (!isStillDue())
+            // Another call may have done it meanwhile, and the node may have begun a new log.
+            if (Displacement.Decide(readFacts(answer)).Action == LogAction.SetAside)
             {
-                return;
+                await SetAsideAsync();
             }
-
-            if (HasLog)
-            {
-                await StopAndSetAsideAsync();
-            }
-
-            _mustSetAside = false;
         }
         finally
         {
             _change.Release();
         }
+    }
+
+    private async Task<RefusalAnswer> AskWhyRefusedAsync(CancellationToken cancellation)
+    {
+        var inquiry = new RecoveryInquiry(parts.Credentials, managers, manager: null, parts.Time);
+        var (report, heard) = await inquiry.RunAsync(new(), cancellation);
+        return new(report.IsRemoved, managers.HasMissed(heard));
+    }
+
+    private async Task SetAsideAsync()
+    {
+        if (HasLog)
+        {
+            await StopAndSetAsideAsync();
+        }
+
+        _mustSetAside = false;
     }
 
     private async Task StopAndSetAsideAsync()
