@@ -12,7 +12,7 @@ namespace Swarm.Manager.Scheduling;
 internal sealed class Backlog
 {
     private readonly Dictionary<GroupKey, WaitingGroup> _groups = [];
-    private readonly SortedSet<WaitingGroup> _due = new(Comparer<WaitingGroup>.Create((one, other) => one.Key.CompareTo(other.Key)));
+    private readonly SortedSet<WaitingGroup> _due = new(WaitingGroup.Order);
     private readonly Dictionary<WaitingGroup, Sleep> _sleeping = [];
 
     internal Backlog(StoreView view)
@@ -66,6 +66,12 @@ internal sealed class Backlog
             {
                 Wake(serviceId);
             }
+        }
+
+        // The turns of a group depend on the nodes that could take it.
+        if (Remainder.Turns.Count > 0 && commit.Changes.Any(change => change.Object is Node))
+        {
+            _due.UnionWith(Remainder.Turns.Select(turn => turn.Group).Where(group => group.Tasks.Count > 0));
         }
 
         if (_sleeping.Count > 0)
@@ -126,7 +132,7 @@ internal sealed class Backlog
         if (WaitingGroup.Takes(now))
         {
             var key = GroupKey.Of(now);
-            var group = _groups[key] = _groups.GetValueOrDefault(key) ?? new(key, []);
+            var group = _groups[key] = _groups.GetValueOrDefault(key) ?? new(now, []);
             group.Set(now);
 
             // A new text for its wait is no reason to try again.

@@ -5,7 +5,7 @@ namespace Swarm.Manager.Scheduling.Planning;
 
 /// <summary>All that a plan is made from.</summary>
 /// <param name="Nodes">The nodes of the view, unless a caller wants to know what would happen with others.</param>
-/// <param name="Due">The groups whose tasks may get a node now, in the order of their keys.</param>
+/// <param name="Due">The groups whose tasks may get a node now, in their <see cref="WaitingGroup.Order"/>.</param>
 internal sealed record Snapshot(StoreView View, DateTimeOffset Now, NodeTable Nodes, IEnumerable<WaitingGroup> Due)
 {
     /// <summary>What the last plan had no room for.</summary>

@@ -1,3 +1,4 @@
+using Swarm.Manager.Scheduling.State;
 using Swarm.Store;
 
 namespace Swarm.Manager.Scheduling.Planning;
@@ -20,7 +21,8 @@ internal static class TurnOrder
             .. unfinished
                 .Where(turn => !admitted.Contains(turn.Group))
                 .Concat(admissions.Where(admission => admission.Competes).SelectMany(admission => TurnsOf(draft.View, admission)))
-                .OrderBy(turn => (turn.Kind, turn.Precedence, turn.Group.Key)),
+                .OrderBy(turn => (turn.Kind, turn.Precedence))
+                .ThenBy(turn => turn.Group, WaitingGroup.Order),
         ];
     }
 

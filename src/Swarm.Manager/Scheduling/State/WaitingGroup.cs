@@ -5,25 +5,30 @@ namespace Swarm.Manager.Scheduling.State;
 
 /// <summary>Identifies tasks that wait for a node together.</summary>
 /// <param name="NodeId">The node of a global service's task, which is known from the start; otherwise empty.</param>
-internal readonly record struct GroupKey(string ServiceId, long SpecVersion, string NodeId) : IComparable<GroupKey>
+internal readonly record struct GroupKey(string ServiceId, long SpecVersion, string NodeId)
 {
     internal static GroupKey Of(SwarmTask task) => new(task.ServiceId, task.SpecVersion, task.NodeId);
-
-    public int CompareTo(GroupKey other) =>
-        string.CompareOrdinal(ServiceId, other.ServiceId) switch
-        {
-            not 0 and var byService => byService,
-            _ when SpecVersion != other.SpecVersion => SpecVersion.CompareTo(other.SpecVersion),
-            _ => string.CompareOrdinal(NodeId, other.NodeId),
-        };
 }
 
 /// <summary>Tasks of one service and spec that have no node yet, ordered by slot.</summary>
-internal sealed class WaitingGroup(GroupKey key, IEnumerable<SwarmTask> tasks)
+/// <param name="sample">One of them.</param>
+internal sealed class WaitingGroup(SwarmTask sample, IEnumerable<SwarmTask> tasks)
 {
-    private readonly SortedSet<SwarmTask> _tasks = new(tasks, BySlot.Instance);
+    /// <summary>The name comes before the id, because a new service has another id in a dry run.</summary>
+    internal static readonly Comparer<WaitingGroup> Order = Comparer<WaitingGroup>.Create((one, other) =>
+        (string.CompareOrdinal(one._name, other._name), string.CompareOrdinal(one.Key.ServiceId, other.Key.ServiceId)) switch
+        {
+            (not 0 and var byName, _) => byName,
+            (_, not 0 and var byId) => byId,
+            _ when one.Key.SpecVersion != other.Key.SpecVersion => one.Key.SpecVersion.CompareTo(other.Key.SpecVersion),
+            _ => string.CompareOrdinal(one.Key.NodeId, other.Key.NodeId),
+        }
+    );
 
-    internal GroupKey Key { get; } = key;
+    private readonly SortedSet<SwarmTask> _tasks = new(tasks, BySlot.Instance);
+    private readonly string _name = sample.ServiceName;
+
+    internal GroupKey Key { get; } = GroupKey.Of(sample);
 
     /// <summary>The tasks as last committed.</summary>
     internal IReadOnlyCollection<SwarmTask> Tasks => _tasks;
@@ -34,9 +39,9 @@ internal sealed class WaitingGroup(GroupKey key, IEnumerable<SwarmTask> tasks)
     internal static bool Takes([NotNullWhen(true)] SwarmTask? task) =>
         task is { Status.State: TaskState.Pending, DesiredState: <= TaskState.Running };
 
-    /// <summary>Returns the groups of some tasks, in the order of their keys.</summary>
+    /// <summary>Returns the groups of some tasks, in their <see cref="Order"/>.</summary>
     internal static List<WaitingGroup> Of(IEnumerable<SwarmTask> tasks) =>
-        [.. tasks.GroupBy(GroupKey.Of).OrderBy(same => same.Key).Select(same => new WaitingGroup(same.Key, same))];
+        [.. tasks.GroupBy(GroupKey.Of).Select(same => new WaitingGroup(same.First(), same)).Order(Order)];
 
     /// <summary>Adds or updates a task.</summary>
     internal void Set(SwarmTask task)
