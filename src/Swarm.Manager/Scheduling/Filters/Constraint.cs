@@ -37,21 +37,33 @@ public sealed record Constraint(string Key, bool Equal, string Value)
     /// Returns whether <paramref name="node"/> satisfies this constraint. No node satisfies an unknown key.
     /// </summary>
     public bool IsSatisfiedBy(Node node) =>
+        ValueOn(node) switch
+        {
+            null => false,
+            { } actual when _key == "node.ip" => MatchesAddress(actual),
+            { } actual when _key == "node.platform.arch" => MatchesArchitecture(actual),
+            { } actual => Matches(actual),
+        };
+
+    /// <summary>The name of the node's label that the key means, if it means one.</summary>
+    internal string? NodeLabel => _key.StartsWith(NodeLabels, StringComparison.Ordinal) ? Key[NodeLabels.Length..] : null;
+
+    /// <summary>Returns what the node has for the key, or <c>null</c> for an unknown key.</summary>
+    internal string? ValueOn(Node node) =>
         _key switch
         {
-            "node.id" => Matches(node.Id),
-            "node.hostname" => Matches(node.Description.Hostname),
-            "node.ip" => MatchesAddress(node.Status.Address),
-            "node.role" => Matches(node.Role == NodeRole.Manager ? "manager" : "worker"),
-            "node.platform.os" => Matches(node.Description.Platform.Os),
-            "node.platform.arch" => MatchesArchitecture(node.Description.Platform.Architecture),
-            var key when key.StartsWith(NodeLabels, StringComparison.Ordinal) => Matches(
-                node.Spec.Annotations.Labels.GetValueOrDefault(Key[NodeLabels.Length..], "")
+            "node.id" => node.Id,
+            "node.hostname" => node.Description.Hostname,
+            "node.ip" => node.Status.Address,
+            "node.role" => node.Role == NodeRole.Manager ? "manager" : "worker",
+            "node.platform.os" => node.Description.Platform.Os,
+            "node.platform.arch" => node.Description.Platform.Architecture,
+            _ when NodeLabel is { } label => node.Spec.Annotations.Labels.GetValueOrDefault(label, ""),
+            _ when _key.StartsWith(EngineLabels, StringComparison.Ordinal) => node.Description.EngineLabels.GetValueOrDefault(
+                Key[EngineLabels.Length..],
+                ""
             ),
-            var key when key.StartsWith(EngineLabels, StringComparison.Ordinal) => Matches(
-                node.Description.EngineLabels.GetValueOrDefault(Key[EngineLabels.Length..], "")
-            ),
-            _ => false,
+            _ => null,
         };
 
     private static string? ParseOne(string expression, out Constraint? constraint)

@@ -17,6 +17,42 @@ internal sealed class ConstraintFilter : INodeFilter
     public string Explain(int nodes) =>
         nodes == 1 ? "scheduling constraints not satisfied on 1 node" : $"scheduling constraints not satisfied on {nodes} nodes";
 
+    public IEnumerable<Lack> LacksOf(TaskNeeds needs, NodeInfo node)
+    {
+        if (needs.Constraints is not { } all)
+        {
+            yield return new Lack("the task's constraints are invalid", []);
+            yield break;
+        }
+
+        // --constraint-rm needs the text as the spec has it.
+        foreach (var (constraint, text) in all.Zip(needs.Task.Spec.Placement.Constraints).Distinct())
+        {
+            if (constraint.IsSatisfiedBy(node.Node))
+            {
+                continue;
+            }
+
+            var actual = constraint.ValueOn(node.Node);
+            List<Remedy> remedies = [Remedy.UpdateService(RemedyKind.RemoveConstraint, needs.Task, "--constraint-rm", text)];
+
+            // Other services may rely on a label that the node has, and another constraint may contradict this one.
+            var isOnlyOneForKey = all.Count(other => other.Key == constraint.Key) == 1;
+            if (constraint is { Equal: true, NodeLabel: { Length: > 0 } label } && actual == "" && isOnlyOneForKey)
+            {
+                remedies.Add(Remedy.UpdateNode(RemedyKind.Label, node.Node, "--label-add", $"{label}={constraint.Value}"));
+            }
+
+            var instead = actual switch
+            {
+                null => "unknown key",
+                "" => "has no value",
+                _ => $"has {actual}",
+            };
+            yield return new Lack($"{text} is not met ({instead})", remedies);
+        }
+    }
+
     private static bool AllSatisfied(ImmutableArray<Constraint> constraints, Node node)
     {
         foreach (var constraint in constraints)

@@ -36,7 +36,12 @@ internal sealed class FilterPipeline(TaskNeeds needs, Func<INodeFilter, bool>? i
     internal bool Accepts(NodeInfo node) => FirstRefusal(node) < 0;
 
     /// <summary>Returns the reason of the first filter that rejects the node, if one does.</summary>
-    internal NodeRefusals RefusalOf(NodeInfo node) => FirstRefusal(node) is >= 0 and var first ? _filters[first].Refusal : NodeRefusals.None;
+    internal NodeRefusals RefusalOf(NodeInfo node) =>
+        FirstRefusal(node) is >= 0 and var first ? _filters[first].Refusal : NodeRefusals.None;
+
+    /// <summary>Returns what the node lacks for every filter that rejects it, and not only for the first.</summary>
+    internal IEnumerable<Lack> LacksOf(NodeInfo node) =>
+        _filters.Where(filter => !filter.Accepts(needs, node)).SelectMany(filter => filter.LacksOf(needs, node));
 
     /// <summary>
     /// Explains why none of <paramref name="nodes"/> accepts the task, in Docker's words. The most frequent reason

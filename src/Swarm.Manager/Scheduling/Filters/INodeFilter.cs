@@ -15,4 +15,7 @@ internal interface INodeFilter
 
     /// <summary>Returns Docker's text for <paramref name="nodes"/> nodes rejected by this filter.</summary>
     string Explain(int nodes);
+
+    /// <summary>Returns all that this filter misses on a node that it rejects.</summary>
+    IEnumerable<Lack> LacksOf(TaskNeeds needs, NodeInfo node);
 }

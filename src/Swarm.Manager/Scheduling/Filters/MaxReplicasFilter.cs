@@ -17,4 +17,11 @@ internal sealed class MaxReplicasFilter : INodeFilter
     }
 
     public string Explain(int nodes) => "max replicas per node limit exceed";
+
+    public IEnumerable<Lack> LacksOf(TaskNeeds needs, NodeInfo node)
+    {
+        var (places, limit) = (node.PlacesOf(needs.Task.ServiceId), needs.Task.Spec.Placement.MaxReplicasPerNode);
+        var raise = Remedy.UpdateService(RemedyKind.RaiseLimit, needs.Task, "--replicas-max-per-node", $"{places + 1}");
+        yield return new Lack($"no place for another replica ({places} there, {limit} allowed)", [raise]);
+    }
 }

@@ -16,8 +16,18 @@ internal sealed class PlatformFilter : INodeFilter
 
     public string Explain(int nodes) => nodes == 1 ? "unsupported platform on 1 node" : $"unsupported platform on {nodes} nodes";
 
+    public IEnumerable<Lack> LacksOf(TaskNeeds needs, NodeInfo node)
+    {
+        var (placement, has) = (needs.Task.Spec.Placement, NameOf(node.Node.Description.Platform));
+        var wanted = Accepts(placement.Platforms, node.Node) ? placement.ImagePlatforms : placement.Platforms;
+        var remedy = new Remedy(RemedyKind.ChangeSoftware, $"update the service to an image for {has}");
+        yield return new Lack($"wrong platform ({has}, {string.Join(" or ", wanted.Select(NameOf).Distinct())} needed)", [remedy]);
+    }
+
     internal static bool Accepts(Placement placement, Node node) =>
         Accepts(placement.Platforms, node) && Accepts(placement.ImagePlatforms, node);
+
+    private static string NameOf(Platform platform) => $"{platform.Os}/{PlatformNames.Architecture(platform.Architecture)}".Trim('/');
 
     private static bool Accepts(ImmutableArray<Platform> wanted, Node node)
     {

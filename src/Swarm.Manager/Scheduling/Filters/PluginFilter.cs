@@ -28,6 +28,13 @@ internal sealed class PluginFilter : INodeFilter
 
     public string Explain(int nodes) => nodes == 1 ? "missing plugin on 1 node" : $"missing plugin on {nodes} nodes";
 
+    public IEnumerable<Lack> LacksOf(TaskNeeds needs, NodeInfo node) =>
+        from driver in needs.Drivers.Distinct()
+        where !Has(node.Node, driver.Kind, driver.Name)
+        let kind = driver.Kind.ToLowerInvariant()
+        let remedy = new Remedy(RemedyKind.ChangeSoftware, $"replace {driver.Name} with a {kind} driver that the node has")
+        select new Lack($"no {kind} driver {driver.Name}", [remedy]);
+
     private static bool Has(Node node, string kind, string name)
     {
         var any = false;

@@ -67,6 +67,25 @@ internal sealed class VolumePlacement(Outlook outlook)
         return binding.Count == 0 ? new VolumeVerdict.Among(ForSharers(free, volumes, loose)) : AtHome(binding, free);
     }
 
+    /// <summary>Returns how the task's volumes keep it off a node, which no filter knows.</summary>
+    internal IEnumerable<Lack> LacksOf(NodeInfo node)
+    {
+        foreach (var volume in _map.Of(_task).Where(one => !IsLoose(one)))
+        {
+            var binds = Binds(volume);
+            if (binds && volume.NodeId != node.Id)
+            {
+                var move = Remedy.Run(RemedyKind.MoveData, "volume", "move", volume.Name, _map.NameOfNode(node.Id));
+                List<Remedy> remedies = _map.HasNamesake(volume, node.Id) ? [] : [move];
+                yield return new Lack($"volume {volume.Name} is on {_map.NameOfNode(volume.NodeId)}", remedies);
+            }
+            else if (!binds && !MayBeginOn(volume, node))
+            {
+                yield return new Lack($"another volume {volume.Name} is in the way", []);
+            }
+        }
+    }
+
     /// <summary>Returns why the task cannot start on a node on which a move is switching a volume that it mounts.</summary>
     internal WaitReason? MoveOn(NodeInfo node) => _map.SwitchingOn(node.Id, _task) is { } switching ? Moving(switching) : null;
 
