@@ -20,6 +20,8 @@ public sealed class ReaderRoutesTests
         "/containers/{id}/top /containers/{id}/{alias}/json /exec/{id}/json /tasks/exec/{id}/json /images/{name}/history",
         "/images/{name}/json /services/{id}/history /services/{id}/rollback /services/{id}/cron /cron /swarm/top /audit /system/df",
         "/swarm/stacks/{name}/deployments /swarm/stacks/{name}/deployments/{number} /swarm/stacks/{name}/deployments/{number}/output",
+        // The errors of tasks, constraints and paths.
+        "/services/{id}/why",
         // They make the node call other machines.
         "/images/search /distribution/{name}/json /distribution/{**path} /networks/{id}/check /system/checkup /swarm/image",
         // No reader is known to need them.

@@ -31,6 +31,7 @@ internal static class ServiceEndpoints
         ClusterImageEndpoints.Map(routes, access);
         RebalanceEndpoint.Map(routes, access);
         RevisionEndpoints.Map(routes, access);
+        WhyEndpoint.Map(routes, access);
         Volumes.ClusterVolumeEndpoints.Map(routes, access);
         Volumes.InventoryEndpoints.Map(routes, access);
         CronEndpoints.Map(routes, access);

@@ -228,6 +228,7 @@ internal static class HostileRoutes
         new("DELETE", "/services/{name}", []),
         new("POST", "/services/{name}/update", ["version", "registryAuthFrom", "rollback"], Service),
         new("GET", "/services/{name}/history", []),
+        new("GET", "/services/{name}/why", []),
         new(
             "POST",
             "/swarm/dry-run",
