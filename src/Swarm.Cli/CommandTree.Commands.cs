@@ -186,6 +186,7 @@ internal sealed partial class CommandTree
                 new("scale", Services.UpdateCommand.ScaleServices),
                 new("update", Services.UpdateCommand.Create),
                 new("upgrade-check", UpgradeCheckCommand.Create),
+                new("why", WhyCommand.Create),
             ],
             IsOfSwarm: true
         ),

@@ -38,6 +38,11 @@ public sealed class ServiceDataTests(LabFixture lab) : IClassFixture<LabFixture>
         Assert.DoesNotContain("dry-run", await OkAsync("audit"));
         await OkAsync("service scale web=1");
         Assert.Equal("web.1 would start on " + await OkAsync("service ps --format {{.Node}} web"), scale);
+
+        Assert.Equal("db.1 is on w2: its data was there", await OkAsync("service why db"));
+        await OkAsync("service create -d --name picky --constraint node.hostname==w1 busybox sleep infinity");
+        await ShowsAsync("service why picky", text => text.Contains("  w1: drained, ", StringComparison.Ordinal));
+        Assert.Contains("fit on w1 if you run `swarm node update --availability active w1`", await OkAsync("service why picky"));
     }
 
     [Fact]

@@ -132,6 +132,7 @@ internal static partial class RecordingEngine
             ["secrets" or "configs"] => $"[{string.Join(',', PayloadNames.Select(Payload))}]",
             ["secrets" or "configs", var name] => Payload(name),
             ["services", _, "history"] => """[{"Revision":1,"CreatedAt":"2024-01-01T00:00:00Z","Author":"","Changes":[],"Outcome":""}]""",
+            ["services", _, "why"] => """[{"Tasks":["rich.1"],"Node":"m1","Text":"rich.1 is on m1","Lacks":[],"Remedies":[]}]""",
             ["swarm", "stacks", _, "deployments"] => $$"""{"IsRecording":true,"Deployments":[{{Deployment}}]}""",
             ["swarm", "data"] =>
                 """{"Data":[{"Kind":"volume","ID":"db~1","Name":"db","NeededBy":[],"Node":"w1","Remains":"nothing","RemainsOn":[]}]}""",
