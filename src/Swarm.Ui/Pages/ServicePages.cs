@@ -16,8 +16,10 @@ internal static class ServicePages
 
     internal static Page List { get; } = new("Services", Section, RenderList);
 
-    internal static Page Of(Service service, bool isReadOnly) =>
-        new(service.Spec.Annotations.Name, Section, snapshot => Render(snapshot, service.Id, isReadOnly))
+    internal static Page Of(Service service, bool isReadOnly)
+    {
+        var placement = new PlacementPart();
+        return new(service.Spec.Annotations.Name, Section, snapshot => Render(snapshot, service.Id, placement, isReadOnly))
         {
             ServiceId = service.Id,
             Fixed = $"""
@@ -28,6 +30,7 @@ internal static class ServicePages
                 <pre id="log" data-source="logs/{service.Id}" tabindex="0"></pre>
                 """,
         };
+    }
 
     internal static Page ShellOf(SwarmTask task) =>
         new($"Shell in {NameOf(task)}", Section, snapshot => Where(snapshot, task))
@@ -80,7 +83,7 @@ internal static class ServicePages
             )
         );
 
-    private static Html Render(Snapshot snapshot, string id, bool isReadOnly)
+    private static Html Render(Snapshot snapshot, string id, PlacementPart placement, bool isReadOnly)
     {
         if (
             snapshot.View.Services.Find(id) is not { } service
@@ -107,6 +110,7 @@ internal static class ServicePages
             {facts}
             <p class="actions">{(isReadOnly ? Html.Empty : ClusterActions.LinksOf(service))}</p>
             <h2>Tasks</h2>{TasksOf(snapshot, service, isReadOnly)}
+            <h2>Placement</h2>{placement.Render(snapshot, service)}
             <h2>History</h2>{HistoryOf(snapshot.View, service, isReadOnly)}
             <div class="halves">
             <section><h2>Timeline</h2>{Timeline.Of(snapshot.View, service)}</section>
