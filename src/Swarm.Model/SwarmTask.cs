@@ -3,7 +3,7 @@ using MessagePack;
 namespace Swarm.Model;
 
 /// <summary>
-/// The observed state of a task. It only ever increases (see <see cref="TaskStates"/>), so the order of the values is
+/// The observed state of a task. From Assigned on it only increases (see <see cref="TaskStates"/>), so the order of the values is
 /// significant. The gaps allow for additional states.
 /// </summary>
 public enum TaskState : ushort
@@ -188,9 +188,22 @@ public sealed record SwarmTask : VersionedRecord, IStoreObject
     [Key(37)]
     public ImmutableArray<PortConfig> GuardedPorts { get; init; } = [];
 
-    /// <summary>Why the task got its node; <c>null</c> if it has none, or got it from a manager of 1.4 or earlier.</summary>
+    /// <summary>Why the task got its node, or its room while it awaits addresses. A leader of 1.4 leaves it <c>null</c>.</summary>
     [Key(38)]
     public PlacementReason? PlacementReason { get; init; }
+
+    /// <summary>Whether an earlier task of its slot has had a node. The slot then has a claim on addresses.</summary>
+    [Key(39)]
+    public bool SlotHadNode { get; init; }
+
+    /// <summary>Whether the task waits for the scheduler. One without addresses is New, with the scheduler's obstacle.</summary>
+    [IgnoreMember]
+    public bool IsPending =>
+        Status is { State: TaskState.Pending } or { State: TaskState.New, Obstacle: not (TaskObstacle.None or TaskObstacle.Allocation) };
+
+    /// <summary>The state that users see. A task that waits for a node is pending, with or without addresses.</summary>
+    [IgnoreMember]
+    public TaskState ShownState => IsPending ? TaskState.Pending : Status.State;
 
     /// <summary>Whether the task owns what it writes. Older managers have said so with a label.</summary>
     [IgnoreMember]
@@ -211,7 +224,10 @@ public sealed record KeptPlace : VersionedRecord
     [Key(0), Shared]
     public string NodeId { get; init; } = "";
 
-    /// <summary>The task that had the room. It may still be stopping, and its record may be deleted as soon as it has ended.</summary>
+    /// <summary>
+    /// The task that had the room. It may still be stopping, and its record may be deleted as soon as it has ended. For room that was
+    /// found for a task without addresses, it is that task.
+    /// </summary>
     [Key(1)]
     public string TaskId { get; init; } = "";
 

@@ -69,7 +69,7 @@ public sealed class ConditionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Update_keeps_the_running_task_while_others_wait_for_its_address()
+    public async Task Update_passes_the_address_on_while_others_wait_for_one()
     {
         // Five addresses: one for each service, one for web's task, and two for the three tasks of greedy.
         await _daemon.DockerOkAsync("network", "create", "-d", "overlay", "--subnet", "10.9.0.0/29", "small");
@@ -79,11 +79,9 @@ public sealed class ConditionTests : IAsyncLifetime
         await UntilAsync(() => SwarmAsync("node", "inspect", "self"), "network small (10.9.0.0/29) has no address left");
 
         await _daemon.DockerOkAsync("service", "update", "-d", "--force", "web");
-        await UntilAsync(() => _daemon.DockerAsync("service", "inspect", "web"), "update is waiting for a free address");
-        Assert.Matches("^Ready New[^\n]*\nRunning Running[^\n]*$", (await StatesAsync()).Output);
-
-        await _daemon.DockerOkAsync("service", "rm", "greedy");
         await UntilAsync(() => _daemon.DockerAsync("service", "inspect", "web"), "update completed");
+        Assert.Contains("Running Running", (await StatesAsync()).Output);
+        await UntilAsync(() => _daemon.DockerAsync("service", "ps", "--no-trunc", "greedy"), "waiting for a free address");
 
         Task<ShellResult> StatesAsync() => _daemon.DockerAsync("service", "ps", "--format", "{{.DesiredState}} {{.CurrentState}}", "web");
     }

@@ -21,7 +21,7 @@ internal static class ManagerMetrics
         WriteServices(text, view, statistics);
         WriteStandbys(text, view);
         text.Gauge("swarm_scheduler_pending_tasks", "Tasks that wait for a node")
-            .Add(view.Tasks.Count(task => task is { Status.State: TaskState.Pending, DesiredState: <= TaskState.Running }));
+            .Add(view.Tasks.Count(task => task is { IsPending: true, DesiredState: <= TaskState.Running }));
         text.Histogram("swarm_scheduler_placement_seconds", "Time from the creation of a task until it is assigned to a node")
             .Add(statistics.Placement);
         text.Histogram("swarm_dispatcher_scheduling_delay_seconds", "Time from the creation of a task until it runs").Add(statistics.Start);
@@ -30,7 +30,7 @@ internal static class ManagerMetrics
     private static void WriteObjects(PrometheusText text, StoreView view)
     {
         ByState(text.Gauge("swarm_manager_nodes", "Nodes by state"), view.Nodes.Select(node => node.Status.State));
-        ByState(text.Gauge("swarm_manager_tasks_total", "Tasks in the store by state"), view.Tasks.Select(task => task.Status.State));
+        ByState(text.Gauge("swarm_manager_tasks_total", "Tasks in the store by state"), view.Tasks.Select(task => task.ShownState));
         text.Gauge("swarm_manager_services_total", "Services in the store").Add(view.Services.Count);
         text.Gauge("swarm_manager_networks_total", "Networks in the store").Add(view.Networks.Count);
         text.Gauge("swarm_manager_secrets_total", "Secrets in the store").Add(view.Secrets.Count);

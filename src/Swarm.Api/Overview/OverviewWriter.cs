@@ -156,7 +156,7 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
             task.Slot > 0 ? $"{task.ServiceName}.{task.Slot}" : task.ServiceName,
             task.ServiceId,
             HostnameOf(task),
-            Lower(task.Status.State),
+            Lower(task.ShownState),
             usage?.Cpus,
             usage?.MemoryBytes,
             task.Restarts,

@@ -24,7 +24,7 @@ internal static class TaskMapping
             Sequence = (task.Meta.CreatedAt - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond,
             Slot = NullIfDefault(SlotOf(task)),
             NodeID = NullIfEmpty(task.NodeId),
-            Status = Status(SilentTasks.StatusOf(view, task)),
+            Status = Status(SilentTasks.StatusOf(view, task) with { State = task.ShownState }),
             DesiredState = Desired(view, task),
             IsAwaited = NullIfDefault(SilentTasks.IsAwaited(view, task)),
             NetworksAttachments = NullIfEmpty(task.Networks, attachment => Attachment(view, attachment)),

@@ -14,9 +14,9 @@ internal sealed record AddressUse(Network Network, long Capacity, long Demand)
         HasVirtualIps(service) ? NetworksOf(service.Spec, AnyIngress) : []
     );
     private static readonly TableIndex<SwarmTask> TasksByNetwork = new(task =>
-        IsNew(task) || task.Status.State.IsTerminal() ? [] : task.Networks.Select(attachment => attachment.NetworkId)
+        AddressClaims.Waits(task) || !AddressClaims.Holds(task) ? [] : task.Networks.Select(attachment => attachment.NetworkId)
     );
-    private static readonly TableIndex<SwarmTask> Unallocated = TableIndex<SwarmTask>.Where(IsNew);
+    private static readonly TableIndex<SwarmTask> Unallocated = TableIndex<SwarmTask>.Where(AddressClaims.Waits);
 
     internal string Name => $"{Network.Annotations.Name} ({string.Join(", ", Network.Pools.Select(pool => pool.Subnet))})";
 
@@ -62,6 +62,4 @@ internal sealed record AddressUse(Network Network, long Capacity, long Demand)
 
     internal static bool HasVirtualIps(Service service) =>
         !service.PendingDelete && service.Spec.Endpoint?.Mode != ResolutionMode.DnsRoundRobin;
-
-    private static bool IsNew(SwarmTask task) => task is { Status.State: TaskState.New, DesiredState: <= TaskState.Running };
 }

@@ -11,7 +11,7 @@ internal sealed partial class AllocationLoop
 {
     private void Allocate(SwarmTask task, StoreView view, ChangeBatch batch, DateTimeOffset now)
     {
-        if (!IsNew(task))
+        if (!AddressClaims.Waits(task))
         {
             return;
         }
@@ -48,34 +48,41 @@ internal sealed partial class AllocationLoop
         if (problem.Length > 0)
         {
             // The service may next wait for something else, which the task must then show.
-            WaitFor(service.Id, task.Id);
+            WaitFor(service.Id, AddressTurn.KeyOf(task));
             SetPendingReason(task, problem, batch);
         }
-        else if (AssignAttachments(task.Id, wanted, [], view, out problem) is { } attachments)
+        else if (AssignAttachments(task, wanted, [], view, out problem) is { } attachments)
         {
-            // A task that keeps an earlier spec brings its own.
-            var hostPorts = task.Status.HostPorts.IsEmpty ? HostPorts.Of(service.Spec) : task.Status.HostPorts;
-            batch.Update(
-                task with
-                {
-                    Networks = attachments,
-                    GuardedPorts = GuardedPorts.Among(hostPorts, service),
-                    Status = task.Status with
-                    {
-                        State = TaskState.Pending,
-                        Timestamp = view.TimeOfDay(now),
-                        Message = "pending task scheduling",
-                        Error = "",
-                        Obstacle = TaskObstacle.None,
-                        HostPorts = hostPorts,
-                    },
-                }
-            );
+            batch.Update(Pending(task, service, view.TimeOfDay(now)) with { Networks = attachments });
+        }
+        else if (UnplacedTasks.AheadOf(view, task) is { Status: var ahead })
+        {
+            var waiting = UnplacedTasks.WithoutAddresses(Pending(task, service, view.TimeOfDay(now)));
+            batch.Update(waiting with { Status = waiting.Status with { Obstacle = ahead.Obstacle, Error = ahead.Error } });
         }
         else
         {
             SetPendingReason(task, problem, batch);
         }
+    }
+
+    private static SwarmTask Pending(SwarmTask task, Service service, DateTimeOffset timeOfDay)
+    {
+        // A task that keeps an earlier spec brings its own.
+        var hostPorts = task.Status.HostPorts.IsEmpty ? HostPorts.Of(service.Spec) : task.Status.HostPorts;
+        return task with
+        {
+            GuardedPorts = GuardedPorts.Among(hostPorts, service),
+            Status = task.Status with
+            {
+                State = TaskState.Pending,
+                Timestamp = timeOfDay,
+                Message = "pending task scheduling",
+                Error = "",
+                Obstacle = TaskObstacle.None,
+                HostPorts = hostPorts,
+            },
+        };
     }
 
     /// <summary>
@@ -89,7 +96,7 @@ internal sealed partial class AllocationLoop
             return;
         }
 
-        var attachments = AssignAttachments(task.Id, wanted, [.. container.Asked.Select(IPAddress.Parse)], view, out var problem);
+        var attachments = AssignAttachments(task, wanted, [.. container.Asked.Select(IPAddress.Parse)], view, out var problem);
         batch.Update(
             task with
             {
@@ -106,7 +113,7 @@ internal sealed partial class AllocationLoop
     }
 
     private ImmutableArray<NetworkAttachment>? AssignAttachments(
-        string owner,
+        SwarmTask task,
         List<NetworkAttachmentConfig> wanted,
         ImmutableArray<IPAddress> requested,
         StoreView view,
@@ -124,15 +131,15 @@ internal sealed partial class AllocationLoop
 
             if (view.Networks.Find(network.Target) is null || _ledger.Find(network.Target) is not { } ipam)
             {
-                _ledger.Undo(owner);
+                _ledger.Undo(task.Id);
                 problem = $"network {network.Target} not found";
                 return null;
             }
 
-            if (_ledger.Take(ipam, owner, requested) is not { } addresses)
+            if (_ledger.Take(ipam, task.Id, requested) is not { } addresses)
             {
-                _ledger.Undo(owner);
-                WaitFor(network.Target, owner);
+                _ledger.Undo(task.Id);
+                WaitFor(network.Target, AddressTurn.KeyOf(task));
                 problem = requested.IsEmpty
                     ? ipam.Exhausted
                     : $"address {string.Join(", ", requested)} is in use or outside network {ipam.Network.Annotations.Name}";

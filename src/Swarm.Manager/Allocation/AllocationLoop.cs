@@ -9,7 +9,8 @@ namespace Swarm.Manager.Allocation;
 /// Moves tasks from New to Pending once they have the cluster-wide resources they need: addresses, and the list of
 /// their host-mode ports. This loop is the only one that assigns addresses and published ports to tasks, services and
 /// nodes. Every transaction that assigns addresses also writes the network's <see cref="Network.LastAllocated"/>, so that a
-/// deposed leader that does not yet know about its successor cannot assign the same addresses.
+/// deposed leader that does not yet know about its successor cannot assign the same addresses. The keys of tasks are those of
+/// <see cref="AddressTurn"/>.
 /// </summary>
 internal sealed partial class AllocationLoop(Random random) : ControlLoop
 {
@@ -18,6 +19,9 @@ internal sealed partial class AllocationLoop(Random random) : ControlLoop
 
     /// <summary>Networks from which the current batch assigns addresses.</summary>
     private readonly SortedSet<string> _touched = new(StringComparer.Ordinal);
+
+    /// <summary>Tasks on which the current batch has decided. An heir has two keys, but a transaction can write it only once.</summary>
+    private readonly HashSet<string> _decidedTasks = new(StringComparer.Ordinal);
     private AddressLedger _ledger = new();
     private PublishedPorts _ports = new();
     private ChangeBatch? _batch;
@@ -49,15 +53,17 @@ internal sealed partial class AllocationLoop(Random random) : ControlLoop
             Mark(node.Id);
         }
 
-        foreach (var task in view.Tasks)
+        // The first holder of an address counts, and a leader of 1.4 may have given that of an ended task to another one.
+        foreach (var task in view.Tasks.OrderBy(AddressClaims.AwaitsReplacement))
         {
             _ledger.Set(task.Id, AttachmentsOf(task));
-            if (IsNew(task))
+            if (AddressClaims.Waits(task))
             {
-                Mark(task.Id);
+                Mark(AddressTurn.KeyOf(task));
             }
         }
 
+        Mark(AddressClaims.Heirs(view).Select(AddressTurn.KeyOfHeir));
         if (view.Cluster is { } cluster)
         {
             Mark(cluster.Id);
@@ -71,7 +77,7 @@ internal sealed partial class AllocationLoop(Random random) : ControlLoop
             switch (change.Object)
             {
                 case SwarmTask task:
-                    Follow(task, change.New is not null);
+                    Follow(commit.View, task, change.New is not null);
                     break;
                 case Service service:
                     Follow(commit.View, service, change.New is not null);
@@ -98,12 +104,17 @@ internal sealed partial class AllocationLoop(Random random) : ControlLoop
         _endpoints.Clear();
     }
 
+    internal override string? Postpone(TimeSpan wait) => base.Postpone(wait) is { } key ? AddressTurn.IdOf(key) : null;
+
     protected override void Decide(string key, StoreView view, ChangeBatch batch, DateTimeOffset now)
     {
         BeginBatch(batch);
-        if (view.Tasks.Find(key) is { } task)
+        if (view.Tasks.Find(AddressTurn.IdOf(key)) is { } task)
         {
-            Allocate(task, view, batch, now);
+            if (_decidedTasks.Add(task.Id))
+            {
+                Allocate(task, view, batch, now);
+            }
         }
         else if (view.Services.Find(key) is { } service)
         {
@@ -140,23 +151,29 @@ internal sealed partial class AllocationLoop(Random random) : ControlLoop
         {
             _batch = batch;
             _touched.Clear();
+            _decidedTasks.Clear();
             _ledger.Commit();
             _ports.Commit();
         }
     }
 
-    private void Follow(SwarmTask task, bool exists)
+    private void Follow(StoreView view, SwarmTask task, bool exists)
     {
-        WakeWaiting(_ledger.Set(task.Id, exists ? AttachmentsOf(task) : []));
+        if (_ledger.Set(task.Id, exists ? AttachmentsOf(task) : []) is { Count: > 0 } freed)
+        {
+            Mark(AddressClaims.HeirsOf(view, task).Select(AddressTurn.KeyOfHeir));
+            WakeWaiting(freed);
+        }
+
         if (_keeping.Remove(task.ServiceId))
         {
             _endpoints.Remove(task.ServiceId);
             Mark(task.ServiceId);
         }
 
-        if (exists && IsNew(task))
+        if (exists && AddressClaims.Waits(task))
         {
-            Mark(task.Id);
+            Mark(AddressTurn.KeyOf(task));
         }
     }
 
@@ -171,9 +188,9 @@ internal sealed partial class AllocationLoop(Random random) : ControlLoop
         }
 
         Mark(service.Id);
-        foreach (var task in view.TasksOfService(service.Id).Where(IsNew))
+        foreach (var task in view.TasksOfService(service.Id).Where(AddressClaims.Waits))
         {
-            Mark(task.Id);
+            Mark(AddressTurn.KeyOf(task));
         }
     }
 
@@ -238,10 +255,7 @@ internal sealed partial class AllocationLoop(Random random) : ControlLoop
     private bool HasRoom(ChangeBatch batch, int objects, IEnumerable<string> networks) =>
         batch.HasRoom(objects + _touched.Count + networks.Count(id => !_touched.Contains(id)));
 
-    private static bool IsNew(SwarmTask task) => task.Status.State == TaskState.New && task.DesiredState <= TaskState.Running;
-
-    /// <summary>Returns the attachments of a task, which keeps its addresses until it has stopped.</summary>
-    private static ImmutableArray<NetworkAttachment> AttachmentsOf(SwarmTask task) => task.Status.State.IsTerminal() ? [] : task.Networks;
+    private static ImmutableArray<NetworkAttachment> AttachmentsOf(SwarmTask task) => AddressClaims.Holds(task) ? task.Networks : [];
 
     private static ImmutableArray<NetworkAttachment> AttachmentsOf(Service service) =>
         [.. service.Endpoint.VirtualIps.Select(one => new NetworkAttachment { NetworkId = one.NetworkId, Addresses = [one.Address] })];

@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Allocation;
+using Swarm.Manager.Loops;
 using Swarm.Manager.Orchestration;
 using Swarm.Manager.Orchestration.Reaping;
 using Swarm.Manager.Scheduling;
 using Swarm.Model;
+using Swarm.Store;
 
 namespace Swarm.Manager.Tests.Allocation;
 
@@ -127,6 +129,20 @@ public abstract class AllocationScenario
         }
 
         Cluster.Settle();
+    }
+
+    /// <summary>Lets one loop of a new leader decide before all others. Returns whether it has changed anything.</summary>
+    private protected bool DecideAlone(ControlLoop loop)
+    {
+        var batch = new ChangeBatch(StoreTransaction.MaxChanges);
+        loop.Reset(Cluster.View, TimeSpan.Zero);
+        loop.Decide(Cluster.View, batch, Cluster.View.Now, TimeSpan.Zero);
+        if (!batch.IsEmpty)
+        {
+            Cluster.Write(_ => batch.Transaction);
+        }
+
+        return !batch.IsEmpty;
     }
 
     private protected IEnumerable<string> Addresses(string service) =>

@@ -148,7 +148,7 @@ public static class Convergence
     /// Returns whether the task reports insufficient resources and no eligible node has enough of them.
     /// </summary>
     private static bool WaitsForResources(StoreView view, SwarmTask task) =>
-        task.Status.State == TaskState.Pending
+        task.IsPending
         && task.Status.Error.Contains("insufficient resources", StringComparison.Ordinal)
         && view.Nodes.Where(node => task.NodeId.Length == 0 || node.Id == task.NodeId)
             .All(node => Reservations.FreeMemory(view, node) < (task.Spec.Reservations?.MemoryBytes ?? 0));

@@ -212,7 +212,8 @@ public sealed class Invariants(SimulatedCluster world)
         }
 
         var to = now.Status.State;
-        Require(to >= from, $"task {old.Id} went back from {from} to {to}");
+        var givesAddressesBack = from == TaskState.Pending && now is { IsPending: true, Networks.IsEmpty: true, SlotHadNode: false };
+        Require(to >= from || givesAddressesBack, $"task {old.Id} went back from {from} to {to}");
         Require(!from.IsTerminal() || to == from, $"task {old.Id} left its terminal state {from} for {to}");
         Require(
             now.DesiredState >= old.DesiredState,
@@ -223,7 +224,7 @@ public sealed class Invariants(SimulatedCluster world)
             $"task {old.Id} moved from {old.NodeId} to {now.NodeId}"
         );
         Require(from != TaskState.New || to is TaskState.New or TaskState.Pending, $"task {old.Id} jumped from New to {to}");
-        Require(from != TaskState.Pending || to is TaskState.Pending or TaskState.Assigned, $"task {old.Id} jumped from Pending to {to}");
+        Require(from != TaskState.Pending || to <= TaskState.Assigned, $"task {old.Id} jumped from Pending to {to}");
         Require(
             from >= TaskState.Assigned
                 || to != TaskState.Assigned

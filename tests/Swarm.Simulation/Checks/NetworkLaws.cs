@@ -1,3 +1,4 @@
+using Swarm.Manager.Allocation;
 using Swarm.Manager.Dispatch;
 using Swarm.Model;
 using Swarm.Rpc.Dispatch;
@@ -113,10 +114,15 @@ internal sealed class NetworkLaws(SimulatedCluster world)
         || (_downAt.TryGetValue(nodeId, out var at) && world.Time.Elapsed - at < Bound);
 
     /// <summary>
-    /// Returns the differences between the store and the machines' network tables in an idle cluster.
+    /// Returns the addresses that an idle cluster wastes, and the differences between its store and the machines' network tables.
     /// </summary>
     internal static IEnumerable<string> Differences(SimulatedCluster world)
     {
+        foreach (var task in world.Store.View.Tasks.Where(task => HasNeverFoundNode(task) && Keys(task.Networks).Any()))
+        {
+            yield return $"task {task.Id} has an address, although no node can take it";
+        }
+
         using var tables = new NetworkTables(world.Store);
         var wanted = tables.Take().ByNetwork;
         foreach (var machine in world.Machines)
@@ -157,12 +163,16 @@ internal sealed class NetworkLaws(SimulatedCluster world)
                 .Any(task => task.Status.State == TaskState.Running && task.Networks.All(one => one.NetworkId != network.Id))
         );
 
+    private static bool HasNeverFoundNode(SwarmTask task) =>
+        task is { DesiredState: <= TaskState.Running, Status.Obstacle: TaskObstacle.NoNode, SlotHadNode: false };
+
     private static int Free(StoreView view, Network network) =>
         (1 << (32 - int.Parse(network.Pools[0].Subnet.Split('/')[1])))
         - 3
         - view.Tasks.Cast<IStoreObject>()
             .Concat(view.Services)
             .SelectMany(Held)
+            .Concat(view.Tasks.Where(AddressClaims.AwaitsReplacement).SelectMany(task => Keys(task.Networks)))
             .Count(key => key.StartsWith(network.Id + " ", StringComparison.Ordinal));
 
     private static IEnumerable<string> Held(IStoreObject? record) =>

@@ -65,11 +65,7 @@ internal sealed class RoomLaws(SimulatedCluster world)
             _recent.RemoveAt(0);
         }
 
-        var assigned = commit
-            .Changes.Where(change => change is { Old: SwarmTask { Status.State: TaskState.Pending }, New: SwarmTask })
-            .Select(change => (SwarmTask)change.New!)
-            .Where(task => task.Status.State == TaskState.Assigned)
-            .ToList();
+        var assigned = commit.Changes.Select(WithNewRoom).OfType<SwarmTask>().ToList();
         List<string> violations =
         [
             .. from task in assigned
@@ -91,6 +87,23 @@ internal sealed class RoomLaws(SimulatedCluster world)
         bool HasReplica(SwarmTask task) => _recent.TrueForAll(recent => ReplicasOf(recent.View, task.ServiceId).Any());
     }
 
+    /// <summary>Returns a task that has got room, with that node. One without addresses gets it before it is assigned.</summary>
+    private static SwarmTask? WithNewRoom(StoreChange change)
+    {
+        if (change is not { Old: SwarmTask { IsPending: true } old, New: SwarmTask { IsPending: false } now })
+        {
+            return null;
+        }
+
+        if (now is { Status.State: TaskState.New, KeptPlace: { } found })
+        {
+            return now with { NodeId = found.NodeId };
+        }
+
+        var hadRoom = old.KeptPlace?.TaskId == old.Id && old.KeptPlace.NodeId == now.NodeId;
+        return now.Status.State == TaskState.Assigned && !hadRoom ? now : null;
+    }
+
     private void NotePlaces(StoreView view, string serviceId)
     {
         var live = view.TasksOfService(serviceId).Where(task => task.DesiredState <= TaskState.Running).ToList();
@@ -101,8 +114,7 @@ internal sealed class RoomLaws(SimulatedCluster world)
     }
 
     private static bool WaitsAsFirst(StoreView view, SwarmTask task) =>
-        view.Tasks.Find(task.Id) is { Status.State: TaskState.Pending, DesiredState: <= TaskState.Running }
-        && !ReplicasOf(view, task.ServiceId).Any();
+        view.Tasks.Find(task.Id) is { IsPending: true, DesiredState: <= TaskState.Running } && !ReplicasOf(view, task.ServiceId).Any();
 
     private static IEnumerable<SwarmTask> ReplicasOf(StoreView view, string serviceId) =>
         from task in view.TasksOfService(serviceId)

@@ -153,11 +153,11 @@ internal sealed class ServingLaws(SimulatedCluster world)
             || (service.Update?.Phase == UpdatePhase.Completed && task.Revision != service.Update.To);
 
         // Tasks that are replaced all at once stop when the group is prepared, even if some successors still lack room.
-        var prepared = config?.Parallelism == 0 && successors.Exists(next => next.Status.State == TaskState.Pending) ? others : successors;
+        var prepared = config?.Parallelism == 0 && successors.Exists(next => next.IsPending) ? others : successors;
         return (isDrained || isUpdated)
             && (config?.Order != UpdateOrder.StartFirst || !task.Spec.Container.Mounts.IsEmpty)
             && prepared.Exists(next =>
-                next.Status is { State: TaskState.Ready or TaskState.Starting } or { State: TaskState.New, Error.Length: > 0 }
+                next.Status is { State: TaskState.Ready or TaskState.Starting } or { Obstacle: TaskObstacle.Allocation }
             );
     }
 

@@ -37,6 +37,5 @@ public abstract class RoomTest : MishapTest
     private protected int[] LayoutOf(string service) =>
         [.. World.Machines.Select(machine => machine.Executor.Serving.Count(task => task.ServiceName == service))];
 
-    private protected string ErrorOf(string service) =>
-        Tasks.First(task => task.ServiceName == service && task.Status.State == TaskState.Pending).Status.Error;
+    private protected string ErrorOf(string service) => Tasks.First(task => task.ServiceName == service && task.IsPending).Status.Error;
 }

@@ -57,7 +57,7 @@ public static class StoredFacts
             };
 
     private static TaskFacts Of(StoreView view, SwarmTask task) =>
-        new(task.Id, task.Status.State, task.DesiredState)
+        new(task.Id, task.ShownState, task.DesiredState)
         {
             CreatedAt = task.Meta.CreatedAt,
             UpdatedAt = task.Meta.UpdatedAt,

@@ -18,7 +18,7 @@ public sealed record TaskMove(SwarmTask Task, string ToNodeId);
 internal static class RebalancePlan
 {
     private static readonly TableIndex<SwarmTask> Waiting = TableIndex<SwarmTask>.Where(task =>
-        task is { DesiredState: <= TaskState.Running, Status: { State: TaskState.Pending, Obstacle: not TaskObstacle.Dependency } }
+        task is { DesiredState: <= TaskState.Running, IsPending: true, Status.Obstacle: not TaskObstacle.Dependency }
         && KeptPlaces.NeedsRoom(task)
     );
 

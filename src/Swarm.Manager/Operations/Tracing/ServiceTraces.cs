@@ -147,10 +147,10 @@ internal sealed class ServiceTraces(Action<TraceSpan> emit)
             var span = new TraceSpan(parent ?? task.Id, task.Id, parent, task.Restarts > 0 ? "task restart" : "task start", created, now);
 
             // After a gap, a task can be past its start when it is first seen.
-            _tasks[task.Id] = new StartingTask(span, task.Status.State < TaskState.Running ? task.Status.State : TaskState.New, created);
+            _tasks[task.Id] = new StartingTask(span, task.Status.State < TaskState.Running ? task.ShownState : TaskState.New, created);
         }
 
-        if (_tasks.TryGetValue(task.Id, out var starting) && task.Status.State != starting.State)
+        if (_tasks.TryGetValue(task.Id, out var starting) && task.ShownState > starting.State)
         {
             if (task.Status.State >= TaskState.Running)
             {
@@ -159,7 +159,7 @@ internal sealed class ServiceTraces(Action<TraceSpan> emit)
             else
             {
                 EndState(starting, now);
-                _tasks[task.Id] = starting with { State = task.Status.State, Since = now };
+                _tasks[task.Id] = starting with { State = task.ShownState, Since = now };
             }
         }
     }

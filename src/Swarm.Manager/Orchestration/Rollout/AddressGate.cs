@@ -1,4 +1,5 @@
 using Swarm.Manager.Allocation;
+using Swarm.Manager.Loops;
 using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 
@@ -31,6 +32,19 @@ internal static class AddressGate
             .Select(all.GetValueOrDefault)
             .OfType<AddressUse>()
             .ToList();
-        return needed.Exists(use => use.Demand == use.Capacity) && needed.TrueForAll(use => use.Demand <= use.Capacity);
+        var isOneFull = needed.Exists(use => use.Demand >= use.Capacity);
+        return isOneFull && needed.TrueForAll(use => use.Demand <= use.Capacity || Inherits(pass, successor, use.Network.Id));
+    }
+
+    /// <summary>Returns whether the holder's address goes to the successor, however many others wait for one.</summary>
+    private static bool Inherits(ServicePass pass, SwarmTask successor, string networkId)
+    {
+        var holder = NodeHealth.AwaitedPredecessorOf(pass.View, successor);
+        var hasAddress = holder is not null && holder.Networks.Any(attachment => attachment.NetworkId == networkId);
+
+        // A service gets its own address before any of its tasks.
+        var service = pass.Service;
+        var lacksVirtualIp = AddressUse.HasVirtualIps(service) && service.Endpoint.VirtualIps.All(ip => ip.NetworkId != networkId);
+        return hasAddress && successor.SlotHadNode && !lacksVirtualIp;
     }
 }

@@ -84,11 +84,8 @@ internal class ServiceFacts(StoreView view, Service service, OvercommittedNodes 
 
     /// <summary>Returns whether the scheduler has found no node for the task, and no move of its data is about to change that.</summary>
     internal bool IsUnplaceable(SwarmTask task) =>
-        task.Status
-            is {
-                State: TaskState.Pending,
-                Obstacle: TaskObstacle.NoNode or TaskObstacle.VolumeData or TaskObstacle.VolumeSearch or TaskObstacle.FailedMove
-            }
+        task.IsPending
+        && task.Status.Obstacle is TaskObstacle.NoNode or TaskObstacle.VolumeData or TaskObstacle.VolumeSearch or TaskObstacle.FailedMove
         && Volumes.Of(task).All(volume => volume is { Move: null, PendingCopyId.Length: 0 });
 
     internal bool IsHopeless(SwarmTask successor) => successor.Status.State.IsTerminal() || IsUnplaceable(successor);

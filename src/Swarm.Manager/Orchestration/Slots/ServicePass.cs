@@ -1,3 +1,4 @@
+using Swarm.Manager.Allocation;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Manager.Scheduling.State;
@@ -160,6 +161,7 @@ internal sealed class ServicePass(
             return task;
         }
 
+        task = AddressClaims.Inherit(task, last);
         task = task with { IsProvisional = IsInBlackout(last) || last is { IsProvisional: true, IsRelocating: true } };
         if (!HasSpecOf(last, model))
         {

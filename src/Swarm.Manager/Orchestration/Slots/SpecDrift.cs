@@ -74,7 +74,16 @@ internal sealed class SpecDrift(StoreView? view, Service service)
         return SiteLabels.Find(service.Spec) is { } site && site.Route() != own?.Route();
     }
 
-    private bool HasOtherPorts(SwarmTask task) =>
-        task.Status.State >= TaskState.Pending
-        && !(HostPorts.Satisfy(task.Status.HostPorts, HostPorts.Of(service.Spec)) && NetworkNeeds.SatisfiesIngress(task, service.Spec));
+    /// <summary>What the allocator has not given to a task yet will follow the current spec.</summary>
+    private bool HasOtherPorts(SwarmTask task)
+    {
+        var hasHostPorts = task.ShownState >= TaskState.Pending;
+        if (hasHostPorts && !HostPorts.Satisfy(task.Status.HostPorts, HostPorts.Of(service.Spec)))
+        {
+            return true;
+        }
+
+        var hasAddresses = task.Status.State >= TaskState.Pending;
+        return hasAddresses && !NetworkNeeds.SatisfiesIngress(task, service.Spec);
+    }
 }

@@ -1,3 +1,4 @@
+using Swarm.Manager.Allocation;
 using Swarm.Manager.Scheduling.Ranking;
 using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
@@ -22,7 +23,9 @@ internal abstract record Decision(SwarmTask Task)
     /// <param name="LosesPlace">Whether the task gives up the place that its slot has kept.</param>
     internal sealed record Wait(SwarmTask Task, WaitReason Reason, bool LosesPlace, WakeOn WakeOn) : Decision(Task)
     {
-        internal override bool ChangesTask => LosesPlace || Reason.IsNewTo(Task);
+        internal override bool ChangesTask => LosesPlace || Reason.IsNewTo(Task) || LosesAddresses;
+
+        internal bool LosesAddresses => UnplacedTasks.MustGiveBack(Task, Reason.Obstacle);
     }
 }
 

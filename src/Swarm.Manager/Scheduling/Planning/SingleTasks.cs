@@ -42,7 +42,9 @@ internal static class SingleTasks
         var isTooEarly = turn.Kind == TurnKind.Return && found.Node != outlook.KeptNode;
         if (!isTooEarly && draft.TryToFit(1 + volumes.Count))
         {
-            draft.Add(new Decision.Assign(found.Node.Assigned(WithData(draft.View, outlook.Task, volumes, found.Node)), volumes, found.Reason));
+            draft.Add(
+                new Decision.Assign(found.Node.Assigned(WithData(draft.View, outlook.Task, volumes, found.Node)), volumes, found.Reason)
+            );
         }
     }
 
@@ -64,6 +66,9 @@ internal static class SingleTasks
     /// <param name="awaited">The node that the task will get, if that is known.</param>
     private static void LetWait(Draft draft, Outlook outlook, WaitReason reason, NodeInfo? awaited)
     {
+        // Without an obstacle, a task that has no addresses would return to the allocator.
+        var keepsReason = reason.Obstacle == TaskObstacle.None && outlook.Task.Status.State == TaskState.New;
+        reason = keepsReason ? WaitReason.Of(outlook.Task) : reason;
         var wait = new Decision.Wait(outlook.Task, WithAdvice(outlook, reason), LosesPlace(outlook), WakeOn.SlotOrData);
         if (wait.ChangesTask && !draft.TryToFit(1))
         {

@@ -45,7 +45,7 @@ internal static class KeptPlaces
 
         // A task that is stopping still has the room, but does not count for the limit of replicas on its node. Only that is kept then.
         var place = PlaceOf(task)!;
-        if (!task.Status.State.IsTerminal() && earlier?.Status.State <= TaskState.Running)
+        if (!task.Status.State.IsTerminal() && earlier?.Status.State is >= TaskState.Assigned and <= TaskState.Running)
         {
             place = new() { NodeId = place.NodeId };
         }
@@ -93,7 +93,8 @@ internal static class KeptPlaces
             }
             : task;
 
-    private static KeptPlace? PlaceOf(SwarmTask task)
+    /// <summary>Returns the room that a task has on its node, or keeps until it has one.</summary>
+    internal static KeptPlace? PlaceOf(SwarmTask task)
     {
         if (task.Status.State < TaskState.Assigned)
         {

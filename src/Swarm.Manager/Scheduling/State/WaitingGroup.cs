@@ -36,8 +36,7 @@ internal sealed class WaitingGroup(SwarmTask sample, IEnumerable<SwarmTask> task
     internal SwarmTask First => _tasks.Min!;
 
     /// <summary>Returns whether the task waits for the scheduler.</summary>
-    internal static bool Takes([NotNullWhen(true)] SwarmTask? task) =>
-        task is { Status.State: TaskState.Pending, DesiredState: <= TaskState.Running };
+    internal static bool Takes([NotNullWhen(true)] SwarmTask? task) => task is { IsPending: true, DesiredState: <= TaskState.Running };
 
     /// <summary>Returns the groups of some tasks, in their <see cref="Order"/>.</summary>
     internal static List<WaitingGroup> Of(IEnumerable<SwarmTask> tasks) =>
