@@ -158,6 +158,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("large-deployments.snapshot"))), GoldenLargeDeployments.All);
 
     [Fact]
+    public void Records_of_the_first_placement_reasons_and_address_claims_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("placements.snapshot"))), GoldenPlacements.All);
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");
