@@ -30,8 +30,7 @@ internal sealed class FilterPipeline(TaskNeeds needs, Func<INodeFilter, bool>? i
         new(new TaskNeeds(task), filter => filter is ConstraintFilter or PlatformFilter);
 
     /// <summary>Returns the filters that other services' tasks can make fail.</summary>
-    internal static FilterPipeline OfRoom(SwarmTask task) =>
-        new(new TaskNeeds(task), filter => filter is ResourceFilter or HostPortFilter);
+    internal static FilterPipeline OfRoom(SwarmTask task) => new(new TaskNeeds(task), filter => filter is ResourceFilter or HostPortFilter);
 
     internal bool Accepts(NodeInfo node) => FirstRefusal(node) < 0;
 

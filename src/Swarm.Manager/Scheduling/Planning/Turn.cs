@@ -53,7 +53,9 @@ internal sealed record Turn(TurnKind Kind, Admission Admission)
     }
 
     private static bool CanReturn(Draft draft, SwarmTask task) =>
-        KeptPlaces.VacantFor(draft.View, task) is { } place && draft.Find(place.Room.NodeId) is { } node && NodeHealth.TakesTasks(node.Node);
+        KeptPlaces.VacantFor(draft.View, task) is { } place
+        && draft.Find(place.Room.NodeId) is { } node
+        && NodeHealth.TakesTasks(node.Node);
 
     private bool IsDue(Draft draft, SwarmTask task) =>
         Kind switch

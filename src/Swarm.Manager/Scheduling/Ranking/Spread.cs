@@ -19,7 +19,13 @@ internal sealed class Spread
     /// <param name="task">One of the tasks to place, which all have the same needs.</param>
     /// <param name="nodes">All nodes to consider, grouped by the task's placement preferences.</param>
     /// <param name="current">Returns one of these nodes as a plan has changed it.</param>
-    internal Spread(SwarmTask task, NodeBranches nodes, FilterPipeline filters, DateTimeOffset now, Func<NodeInfo, NodeInfo>? current = null)
+    internal Spread(
+        SwarmTask task,
+        NodeBranches nodes,
+        FilterPipeline filters,
+        DateTimeOffset now,
+        Func<NodeInfo, NodeInfo>? current = null
+    )
     {
         (_task, _filters, _now) = (task, filters, now);
         _root = new Branch(nodes, task.ServiceId, current ?? (node => node), RankOf);

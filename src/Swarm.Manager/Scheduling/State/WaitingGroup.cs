@@ -15,14 +15,15 @@ internal readonly record struct GroupKey(string ServiceId, long SpecVersion, str
 internal sealed class WaitingGroup(SwarmTask sample, IEnumerable<SwarmTask> tasks)
 {
     /// <summary>The name comes before the id, because a new service has another id in a dry run.</summary>
-    internal static readonly Comparer<WaitingGroup> Order = Comparer<WaitingGroup>.Create((one, other) =>
-        (string.CompareOrdinal(one._name, other._name), string.CompareOrdinal(one.Key.ServiceId, other.Key.ServiceId)) switch
-        {
-            (not 0 and var byName, _) => byName,
-            (_, not 0 and var byId) => byId,
-            _ when one.Key.SpecVersion != other.Key.SpecVersion => one.Key.SpecVersion.CompareTo(other.Key.SpecVersion),
-            _ => string.CompareOrdinal(one.Key.NodeId, other.Key.NodeId),
-        }
+    internal static readonly Comparer<WaitingGroup> Order = Comparer<WaitingGroup>.Create(
+        (one, other) =>
+            (string.CompareOrdinal(one._name, other._name), string.CompareOrdinal(one.Key.ServiceId, other.Key.ServiceId)) switch
+            {
+                (not 0 and var byName, _) => byName,
+                (_, not 0 and var byId) => byId,
+                _ when one.Key.SpecVersion != other.Key.SpecVersion => one.Key.SpecVersion.CompareTo(other.Key.SpecVersion),
+                _ => string.CompareOrdinal(one.Key.NodeId, other.Key.NodeId),
+            }
     );
 
     private readonly SortedSet<SwarmTask> _tasks = new(tasks, BySlot.Instance);
