@@ -19,7 +19,7 @@ internal sealed class Backlog
     {
         foreach (var task in view.Tasks)
         {
-            Follow(null, task);
+            FollowTask(null, task);
         }
     }
 
@@ -28,7 +28,7 @@ internal sealed class Backlog
     internal Remainder Remainder { get; private set; } = Remainder.None;
 
     /// <summary>Takes note of a plan that was not rejected, before any later commit.</summary>
-    internal void Follow(Plan plan)
+    internal void Accept(Plan plan)
     {
         Remainder = plan.Remainder;
         foreach (var group in plan.Admitted)
@@ -37,14 +37,15 @@ internal sealed class Backlog
             _sleeping.Remove(group);
         }
 
-        foreach (var wait in plan.Decisions.OfType<Decision.Wait>())
+        // A group that waits for a dependency is neither due nor asleep, because it is woken by its service's id.
+        foreach (var wait in plan.Decisions.OfType<Decision.Wait>().Where(wait => wait.WakeOn != WakeOn.Dependency))
         {
             var group = _groups[GroupKey.Of(wait.Task)];
             if (wait.WakeOn == WakeOn.NextPlan)
             {
                 _due.Add(group);
             }
-            else if (wait.WakeOn > (_sleeping.GetValueOrDefault(group)?.WakeOn ?? WakeOn.Dependency))
+            else if (!_sleeping.TryGetValue(group, out var sleep) || sleep.WakeOn < wait.WakeOn)
             {
                 var filters = wait.WakeOn == WakeOn.Room ? new(new(wait.Task)) : FilterPipeline.OfPlacement(wait.Task);
                 _sleeping[group] = new(wait.WakeOn, filters);
@@ -59,7 +60,7 @@ internal sealed class Backlog
         {
             if (change.Object is SwarmTask)
             {
-                Follow(change.Old as SwarmTask, change.New as SwarmTask);
+                FollowTask(change.Old as SwarmTask, change.New as SwarmTask);
             }
 
             foreach (var serviceId in Dependents.Of(commit.View, change))
@@ -68,10 +69,11 @@ internal sealed class Backlog
             }
         }
 
-        // The turns of a group depend on the nodes that could take it.
-        if (Remainder.Turns.Count > 0 && commit.Changes.Any(change => change.Object is Node))
+        // What the last plan has left depends on the nodes that there were.
+        if (commit.Changes.Any(change => change.Object is Node))
         {
             _due.UnionWith(Remainder.Turns.Select(turn => turn.Group).Where(group => group.Tasks.Count > 0));
+            ForgetSpread();
         }
 
         if (_sleeping.Count > 0)
@@ -89,7 +91,6 @@ internal sealed class Backlog
         Remainder = new([.. Remainder.Turns.Where(turn => turn.Group.Key.ServiceId != serviceId)], Spread: null);
     }
 
-    /// <summary>A rejected plan has used up the cached ranks.</summary>
     internal void ForgetSpread() => Remainder = Remainder with { Spread = null };
 
     /// <summary>Services share and inherit data, and a volume whose first task was rejected has none.</summary>
@@ -127,7 +128,7 @@ internal sealed class Backlog
         }
     }
 
-    private void Follow(SwarmTask? old, SwarmTask? now)
+    private void FollowTask(SwarmTask? old, SwarmTask? now)
     {
         if (WaitingGroup.Takes(now))
         {

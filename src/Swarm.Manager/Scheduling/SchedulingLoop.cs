@@ -6,8 +6,8 @@ using Swarm.Store;
 namespace Swarm.Manager.Scheduling;
 
 /// <summary>
-/// Moves tasks from Pending to Assigned. It follows the store, asks the <see cref="Planner"/>, and commits its plan. The loop's own keys are
-/// only the services that were set aside.
+/// Moves tasks from Pending to Assigned. It follows the store, asks the <see cref="Planner"/>, and commits its plan. The loop's own keys
+/// are only the services that were set aside.
 /// </summary>
 internal sealed class SchedulingLoop : ControlLoop
 {
@@ -32,6 +32,8 @@ internal sealed class SchedulingLoop : ControlLoop
     {
         _firstRejected = _proposed?.Decisions.FirstOrDefault(decision => decision.ChangesTask)?.Task.ServiceId;
         _proposed = null;
+
+        // The rejected plan has used up the cached ranks.
         _backlog.ForgetSpread();
     }
 
@@ -65,7 +67,7 @@ internal sealed class SchedulingLoop : ControlLoop
     {
         if (_proposed is not null)
         {
-            _backlog.Follow(_proposed);
+            _backlog.Accept(_proposed);
             _proposed = null;
         }
     }

@@ -239,7 +239,7 @@ public sealed class PlacementTests
         Assert.All(PerNode(), node => Assert.InRange(node.Tasks, 214, 215));
     }
 
-    // Without the check of NodesVersion in WaitingGroup.Plan, a batch uses the plan of the previous one.
+    // Without the check of CachedSpread.TableVersion, a plan uses the ranks of the previous one.
     [Fact]
     public void Tasks_left_over_by_a_transaction_are_placed_by_the_current_state_of_nodes()
     {

@@ -13,8 +13,7 @@ internal static class Dependents
     internal static IEnumerable<string> Of(StoreView view, StoreChange change) =>
         change.Object switch
         {
-            Service service when (change.Old as Service)?.Admitted != service.Admitted => Of(view, service.Spec.Annotations.Name)
-                .Append(service.Id),
+            Service service when HasOtherGate(change.Old as Service, service) => Of(view, service.Spec.Annotations.Name).Append(service.Id),
             Service service => Of(view, service.Spec.Annotations.Name),
             SwarmTask task when (change.Old as SwarmTask)?.Status.State != (change.New as SwarmTask)?.Status.State => Of(
                 view,
@@ -25,6 +24,10 @@ internal static class Dependents
                 .SelectMany(task => Of(view, task.ServiceName)),
             _ => [],
         };
+
+    private static bool HasOtherGate(Service? old, Service service) =>
+        old?.Admitted != service.Admitted
+        || !DependencyLabel.In(service.Spec).SequenceEqual(old is null ? [] : DependencyLabel.In(old.Spec));
 
     private static IEnumerable<string> Of(StoreView view, string name) =>
         view.Services.In(ByDependency)[name].Select(service => service.Id);

@@ -45,7 +45,7 @@ internal static class RebalancePlan
         return [.. Moves(NextOf(view, service), movable, NodesOf(view), now).Take(limit)];
     }
 
-    /// <summary>Returns the nodes as the scheduler's next plan leaves them, because it would send no replacement into claimed room.</summary>
+    /// <summary>Returns the nodes as the scheduler's next plan leaves them, since it sends no replacement into claimed room.</summary>
     internal static Dictionary<string, NodeInfo> NodesOf(StoreView view) =>
         Planner.Outcome(Snapshot.Of(view)).Nodes.ToDictionary(node => node.Id, node => node.Fork());
 

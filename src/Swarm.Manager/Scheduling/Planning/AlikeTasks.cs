@@ -5,7 +5,7 @@ using Swarm.Model;
 
 namespace Swarm.Manager.Scheduling.Planning;
 
-/// <summary>Places tasks that have neither data nor an earlier task. Only ranks decide for them, so the nodes are ranked once for all.</summary>
+/// <summary>Places tasks that have neither data nor an earlier task. Only ranks decide, so the nodes are ranked once for all.</summary>
 internal static class AlikeTasks
 {
     /// <param name="first">It represents all, because host ports differ within a group only if the node chooses them.</param>
@@ -13,8 +13,8 @@ internal static class AlikeTasks
     {
         var filters = new FilterPipeline(new(first));
         var spread = draft.CachedSpreadOf(turn.Group);
-        var expected = turn.IsForFirstReplica ? 1 : Math.Min(turn.Group.Tasks.Count, draft.FreeWrites);
-        var unused = new Queue<NodeInfo>(spread is null ? UnusedNodes(draft, first, filters, expected + 1) : []);
+        var tasksAndOneRival = 1 + (turn.IsForFirstReplica ? 1 : Math.Min(turn.Group.Tasks.Count, draft.FreeWrites));
+        var unused = new Queue<NodeInfo>(spread is null ? UnusedNodes(draft, first, filters, tasksAndOneRival) : []);
         WaitReason? lack = null;
         foreach (var task in due)
         {
@@ -25,8 +25,9 @@ internal static class AlikeTasks
             }
 
             // The reason needs a rival, so the last unused node is ranked among all.
-            if (unused.TryDequeue(out var node) && unused.TryPeek(out var rival))
+            if (unused.Count >= 2)
             {
+                var (node, rival) = (unused.Dequeue(), unused.Peek());
                 var reason = Rank.Of(node, task, draft.Now).Against(Rank.Of(rival, task, draft.Now));
                 draft.Add(new Decision.Assign(node.Assigned(task), [], reason));
                 continue;
@@ -44,7 +45,7 @@ internal static class AlikeTasks
         }
     }
 
-    /// <summary>Returns the best nodes without a task of the service. They rank before all others, in one order for every service.</summary>
+    /// <summary>Returns the best nodes without a task of the service. They rank before all others, alike for all services.</summary>
     private static List<NodeInfo> UnusedNodes(Draft draft, SwarmTask task, FilterPipeline filters, int limit)
     {
         var hasPreferences = !task.Spec.Placement.SpreadOver.IsDefaultOrEmpty;
@@ -55,7 +56,7 @@ internal static class AlikeTasks
 
         return draft
             .OrderBy(LoadKind.Of(task.Spec.Reservations))
-            .First(limit, node => node.ActiveOf(task.ServiceId) == 0 && !node.IsFaulty(task, draft.Now) && filters.Accepts(node));
+            .First(limit, node => node.ActiveOf(task.ServiceId) == 0 && !node.IsDoubted(task, draft.Now) && filters.Accepts(node));
     }
 
     private static NodeBranches BranchesFor(Draft draft, SwarmTask task) =>

@@ -74,7 +74,7 @@ internal sealed class Draft(Snapshot snapshot, int limit)
     /// <summary>Claims last for one plan, so whatever waits beside them is tried again by the next.</summary>
     internal WakeOn WakeFor(WakeOn cause) => _claims > 0 ? WakeOn.NextPlan : cause;
 
-    /// <summary>Returns whether the writes fit, and ends the plan if not. The first ones always fit, so that the store judges them.</summary>
+    /// <summary>Returns whether the writes fit, and ends the plan if not. The first always fit, so the store judges them.</summary>
     internal bool TryToFit(int writes)
     {
         IsFull |= _writes > 0 && writes > FreeWrites;

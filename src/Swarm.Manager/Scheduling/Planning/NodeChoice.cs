@@ -16,7 +16,7 @@ internal abstract record Choice
     internal sealed record Nowhere(WaitReason Reason) : Choice;
 }
 
-/// <summary>Chooses the node of a task: by its data, then its slot's previous node, then its kept place, and else by the ranks.</summary>
+/// <summary>Chooses the node of a task: by its volumes if it has any, then by its kept place, and else by the ranks.</summary>
 /// <param name="sample">One of the tasks of the service for which it chooses.</param>
 internal sealed class NodeChoice(StoreView view, SwarmTask sample)
 {
@@ -26,7 +26,8 @@ internal sealed class NodeChoice(StoreView view, SwarmTask sample)
     internal Choice Choose(Outlook outlook)
     {
         var anonymous = _anonymous.FindAll(volume => volume.Mount.Slot == outlook.Task.Slot);
-        if (anonymous.Count == 0 && !NamedVolume.MayBeIn(outlook.Task.Spec))
+        var mayHaveVolumes = anonymous.Count > 0 || NamedVolume.MayBeIn(outlook.Task.Spec);
+        if (!mayHaveVolumes)
         {
             return Among(outlook, outlook.Candidates);
         }
@@ -50,7 +51,7 @@ internal sealed class NodeChoice(StoreView view, SwarmTask sample)
     private static Choice.Found Found(NodeInfo node, PlacementCriterion criterion) => new(node, new() { Criterion = criterion });
 
     private static bool IsSound(Outlook outlook, NodeInfo node) =>
-        !node.IsFaulty(outlook.Task, outlook.Draft.Now) && outlook.Filters.Accepts(node);
+        !node.IsDoubted(outlook.Task, outlook.Draft.Now) && outlook.Filters.Accepts(node);
 
     private static Choice Among(Outlook outlook, List<NodeInfo> nodes)
     {
@@ -85,7 +86,10 @@ internal sealed class NodeChoice(StoreView view, SwarmTask sample)
             _ => null,
         };
 
-    /// <summary>A task that no volume binds still avoids a node on which a volume of that name is being moved.</summary>
+    /// <summary>
+    /// A task that no volume binds prefers the node on which its slot may have left files. It avoids one on which a volume of that name is
+    /// being moved.
+    /// </summary>
     private Choice WithoutOwnVolume(Outlook outlook)
     {
         var volumes = new VolumePlacement(outlook);

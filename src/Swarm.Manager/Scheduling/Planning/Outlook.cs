@@ -91,11 +91,7 @@ internal sealed class Outlook(Draft draft, SwarmTask task, Predecessors predeces
         return fork;
     }
 
-    /// <summary>
-    /// The node may look too full even without the task's own place. The places of the service's other slots then give way, because they
-    /// may all have grown. A task that has not grown also comes before claims, and before room that counts twice. If it is tied, it even
-    /// comes before the places of other services, because its node may have shrunk.
-    /// </summary>
+    /// <summary>Frees the task's own place. If the node looks too full even so, other holds give way.</summary>
     private NodeInfo WithOpenPlace(NodeInfo fork)
     {
         fork.Release(hold => hold.IsPlaceOf(task.Id));
@@ -104,11 +100,15 @@ internal sealed class Outlook(Draft draft, SwarmTask task, Predecessors predeces
             return fork;
         }
 
-        if (!KeptPlaces.Covers(task.KeptPlace!, task))
+        // The service's other slots may all have grown too, so that their places would block each other.
+        var hasGrown = !KeptPlaces.Covers(task.KeptPlace!, task);
+        if (hasGrown)
         {
             return fork.Without(tasks: _ => false, IsOfService);
         }
 
+        // A task that needs only what it had also comes before claims, and before room that counts twice. If it is tied, it even comes
+        // before the places of other services, because its node may have shrunk.
         return fork.Without(SharesRoom, hold => IsOfService(hold) || hold.Kind == HoldKind.Claim || IsTied);
 
         bool IsOfService(Hold hold) => hold.Task.ServiceId == task.ServiceId;

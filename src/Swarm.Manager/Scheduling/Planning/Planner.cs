@@ -2,28 +2,29 @@ using Swarm.Manager.Scheduling.State;
 
 namespace Swarm.Manager.Scheduling.Planning;
 
-/// <summary>Decides which waiting tasks get which nodes, and changes nothing (docs/architecture/scheduler.md).</summary>
+/// <summary>
+/// Decides which waiting tasks get which nodes (docs/architecture/scheduler.md). It changes nothing that it is given, except that it uses
+/// up the <see cref="CachedSpread"/>.
+/// </summary>
 internal static class Planner
 {
     /// <param name="limit">The number of records that the plan may write.</param>
-    internal static Plan Plan(Snapshot snapshot, int limit) => Plan(new Draft(snapshot, limit));
+    internal static Plan Plan(Snapshot snapshot, int limit) => RunStages(new Draft(snapshot, limit), alwaysClaims: false);
 
     /// <summary>Returns the state after a whole plan, with its claims. That is the room which a further task would find.</summary>
     internal static Draft Outcome(Snapshot snapshot)
     {
         var draft = new Draft(snapshot, int.MaxValue);
-        var admissions = Admit(draft);
-        var turns = TurnOrder.Of(draft, admissions);
-        Claims.ForExpectedTasks(draft);
-        Place(draft, turns);
+        RunStages(draft, alwaysClaims: true);
         return draft;
     }
 
-    private static Plan Plan(Draft draft)
+    private static Plan RunStages(Draft draft, bool alwaysClaims)
     {
         var admissions = Admit(draft);
         var turns = TurnOrder.Of(draft, admissions);
-        if (turns.Count > 0 && !draft.IsFull)
+        var hasCompetitors = turns.Count > 0 && !draft.IsFull;
+        if (hasCompetitors || alwaysClaims)
         {
             Claims.ForExpectedTasks(draft);
         }

@@ -29,9 +29,10 @@ internal sealed record NodeBranches(IReadOnlyList<NodeInfo> Nodes, IReadOnlyList
     }
 
     internal static string ValueOf(string descriptor, Node node) =>
-        descriptor.StartsWith("node.labels.", StringComparison.OrdinalIgnoreCase)
-            ? node.Spec.Annotations.Labels.GetValueOrDefault(descriptor["node.labels.".Length..], "")
-        : descriptor.StartsWith("engine.labels.", StringComparison.OrdinalIgnoreCase)
-            ? node.Description.EngineLabels.GetValueOrDefault(descriptor["engine.labels.".Length..], "")
-        : "";
+        ValueIn(node.Spec.Annotations.Labels, "node.labels.", descriptor)
+        ?? ValueIn(node.Description.EngineLabels, "engine.labels.", descriptor)
+        ?? "";
+
+    private static string? ValueIn(IReadOnlyDictionary<string, string> labels, string prefix, string descriptor) =>
+        descriptor.StartsWith(prefix, StringComparison.OrdinalIgnoreCase) ? labels.GetValueOrDefault(descriptor[prefix.Length..]) : null;
 }

@@ -116,13 +116,13 @@ internal sealed class NodeInfo(Node node, Action<NodeInfo>? changed = null)
         changed?.Invoke(this);
     }
 
-    internal bool IsFaulty(SwarmTask task, DateTimeOffset now) => DoubtAbout(task, now) != Doubt.None;
+    internal bool IsDoubted(SwarmTask task, DateTimeOffset now) => DoubtAbout(task, now) != Doubt.None;
 
     internal Doubt DoubtAbout(SwarmTask task, DateTimeOffset now) =>
         _failures switch
         {
             _ when NodeHealth.IsSick(Node) => Doubt.Sick,
-            not null when _failures.IsFaulty(task, now) => Doubt.KeepsFailing,
+            not null when _failures.KeepsFailing(task, now) => Doubt.KeepsFailing,
             not null when _failures.HasRejected(task, now) => Doubt.HasRejected,
             _ => Doubt.None,
         };

@@ -56,7 +56,7 @@ internal sealed class RecentFailures
     }
 
     /// <summary>Returns whether tasks of this service and spec keep failing on the node.</summary>
-    internal bool IsFaulty(SwarmTask task, DateTimeOffset now) =>
+    internal bool KeepsFailing(SwarmTask task, DateTimeOffset now) =>
         _failures.Count > 0
         && _failures.TryGetValue((task.ServiceId, task.SpecVersion), out var times)
         && times.Count == FaultyAfter

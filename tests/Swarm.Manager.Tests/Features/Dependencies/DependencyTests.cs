@@ -53,6 +53,18 @@ public sealed class DependencyTests
     }
 
     [Fact]
+    public void Wait_ends_when_the_dependency_is_taken_from_the_service()
+    {
+        Create("web", "db:service_healthy");
+        var web = Service("web");
+
+        _cluster.Write(transaction => transaction.Update(web with { Spec = web.Spec with { Annotations = new() { Name = "web" } } }));
+        _cluster.Settle();
+
+        Assert.Equal(TaskState.Assigned, Tasks("web").Single().Status.State);
+    }
+
+    [Fact]
     public void Reason_for_a_wait_is_cut_like_the_error_of_a_node()
     {
         Create("web", new string('d', 2000) + ":service_started");
