@@ -92,5 +92,21 @@ public sealed class DryRunTests
         Assert.Equal(index, host.Store.View.Index);
     }
 
+    [Theory]
+    [InlineData("key", 0)]
+    [InlineData("other", 1)]
+    public async Task Check_accepts_a_version_number_that_another_deployment_has_just_taken(string takenBy, int refusals)
+    {
+        await using var host = await ClusterHost.StartManagerAsync();
+        await host.PostAsync("/secrets/create", SecretOf(takenBy), HttpStatusCode.Created);
+
+        var check = await host.PostAsync("/swarm/stack/check", $$"""{"IsRecorded":true,"Secrets":[{{SecretOf("key")}}]}""");
+
+        Assert.Equal(refusals, check.GetProperty("Refusals").GetArrayLength());
+
+        static string SecretOf(string key) =>
+            $$"""{"Name":"shop_key.2","Labels":{"{{StackName.Label}}":"shop","{{ProjectLabels.Key}}":"{{key}}"},"Data":"YQ=="}""";
+    }
+
     private static string? LineOf(JsonElement result) => result.GetProperty("Lines")[0].GetString();
 }

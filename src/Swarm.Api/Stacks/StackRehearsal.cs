@@ -8,6 +8,7 @@ using Swarm.Api.Wire;
 using Swarm.Images;
 using Swarm.Manager.Control;
 using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Deployments.Files;
 using Swarm.Manager.Features.Sites;
 using Swarm.Manager.Features.Volumes.Moves;
 using Swarm.Manager.Inventory;
@@ -82,18 +83,14 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
     private async Task CreateObjectsAsync(StackSteps steps)
     {
         await TryAsync("network", steps.Networks, network => network.Name, CreateAsync);
-        await TryAsync(
-            "secret",
-            steps.Secrets,
-            secret => secret.Name,
-            secret => copy.Payloads(PayloadKind.Secret).CreateAsync(SecretEndpoints.ReadSecret(secret).Spec, cancellation)
-        );
-        await TryAsync(
-            "config",
-            steps.Configs,
-            config => config.Name,
-            config => copy.Payloads(PayloadKind.Config).CreateAsync(SecretEndpoints.ReadConfig(config).Spec, cancellation)
-        );
+        await TryAsync("secret", steps.Secrets, one => one.Name, one => AddAsync(PayloadKind.Secret, SecretEndpoints.ReadSecret(one).Spec));
+        await TryAsync("config", steps.Configs, one => one.Name, one => AddAsync(PayloadKind.Config, SecretEndpoints.ReadConfig(one).Spec));
+
+        // The client has only guessed the number of a version. If another deployment has just taken it, the real request gets the next.
+        Task AddAsync(PayloadKind kind, PayloadSpec file) =>
+            steps.IsRecorded && FileRules.IsVersionTaken(copy.Store.View, kind, file.Annotations)
+                ? Task.CompletedTask
+                : copy.Payloads(kind).CreateAsync(file, cancellation);
     }
 
     private Task<Model.ServiceSpec> ReadAsync(ServiceSpec asked, StoreView view) =>

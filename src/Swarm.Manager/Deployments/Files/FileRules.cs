@@ -68,6 +68,11 @@ public static class FileRules
         return current.FindAll(version => !chosen.Contains(version.Id) && (prunes || keys.Contains(KeyOf(version)) || IsArchive(version)));
     }
 
+    /// <summary>Returns whether a version of the same file of the same stack has this name.</summary>
+    public static bool IsVersionTaken(StoreView view, PayloadKind kind, Annotations file) =>
+        VersionsOf(view, kind, file.Labels.GetValueOrDefault(StackName.Label, ""))
+            .Any(version => version.Annotations.Name == file.Name && KeyOf(version) == file.Labels.GetValueOrDefault(ProjectLabels.Key));
+
     internal static IEnumerable<IPayload> Retired(StoreView view, PayloadKind kind, string stack) =>
         VersionsOf(view, kind, stack).Where(IsRetired);
 
