@@ -325,7 +325,8 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
             );
         }
 
-        return await command.Run(new Invocation(session, found.Path, arguments, cancellation));
+        var hasEndOfFlags = found.Rest.SkipLast(arguments.Count).LastOrDefault() == "--";
+        return await command.Run(new Invocation(session, found.Path, arguments, cancellation) { HasEndOfFlags = hasEndOfFlags });
     }
 
     /// <summary>Returns `null` with DOCKER_BUILDKIT=0, which selects the client's own builder.</summary>

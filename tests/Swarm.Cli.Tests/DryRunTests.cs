@@ -34,6 +34,22 @@ public sealed class DryRunTests : CommandTest
     }
 
     [Theory]
+    [InlineData("swarm", "nginx --dry-run", false, "write `-- IMAGE --dry-run`")]
+    [InlineData("swarm", "nginx sync --dry-run", true, "--dry-run is passed to the container")]
+    [InlineData("swarm", "-- nginx --dry-run", true, "^$")]
+    [InlineData("docker", "nginx --dry-run", true, "--dry-run is passed to the container")]
+    public async Task Flag_after_the_image_creates_nothing_by_mistake(string program, string words, bool creates, string error)
+    {
+        await using var engine = await FakeEngine.StartAsync(context => context.Response.WriteAsync(Found));
+        string[] line = ["-H", engine.Client.Endpoint.Text, .. $"service create --detach --no-resolve-image {words}".Split(' ')];
+
+        var status = await new CommandLine(program, []).RunAsync(line, Streams(), TimeProvider.System, default);
+
+        Assert.Equal((creates, creates), (status == 0, engine.Requests.Any(request => request.Method == "POST")));
+        Assert.Matches(error, Error);
+    }
+
+    [Theory]
     [InlineData(false, "this engine cannot do a dry run, and nothing was changed")]
     [InlineData(true, "Error response from daemon: not found")]
     public async Task Missing_route_is_told_from_a_missing_node(bool hasRoute, string expected)

@@ -4,6 +4,8 @@ namespace Swarm.Cli.Services;
 
 internal static class CreateCommand
 {
+    private const string DryRun = "--dry-run";
+
     /// <summary>Options that a container's own program is unlikely to have, unlike --name or --config.</summary>
     private static readonly string[] MisplacedOptions =
     [
@@ -12,7 +14,7 @@ internal static class CreateCommand
         "--constraint",
         "--mount",
         "--detach",
-        "--dry-run",
+        DryRun,
         "--with-registry-auth",
     ];
 
@@ -29,11 +31,7 @@ internal static class CreateCommand
         return new Command("IMAGE [COMMAND] [ARG...]", "Create a service", flags, ArgumentCount.AtLeast(1), async call =>
         {
             var session = call.Session;
-            if (call.Arguments is [_, var first, ..] && MisplacedOptions.Contains(first.Split('=')[0]))
-            {
-                session.Warn($"{first.Split('=')[0]} is passed to the container, because options of the service come before the image");
-            }
-
+            CheckWordsAfterImage(call);
             var bare = new ServiceSpec
             {
                 Name = name.IsSet ? name.Value : null,
@@ -55,6 +53,30 @@ internal static class CreateCommand
             await session.Out.WriteLineAsync(created.ID);
             return await wait.WaitAsync(session, [created.ID], call.Cancellation);
         });
+    }
+
+    /// <summary>A warning comes too late for a user who has meant to create nothing.</summary>
+    private static void CheckWordsAfterImage(Invocation call)
+    {
+        var words = call.Arguments.Skip(1).Select(word => word.Split('=')[0]).ToList();
+        if (call.HasEndOfFlags || words.Count == 0)
+        {
+            return;
+        }
+
+        var hasDryRun = !call.Session.IsDocker && words.Contains(DryRun);
+        if (hasDryRun && words[0] == DryRun)
+        {
+            throw new CommandException(
+                "--dry-run after the image is ambiguous, so nothing was created. For a dry run, write `--dry-run IMAGE`. "
+                    + "To pass it to the container, write `-- IMAGE --dry-run`"
+            );
+        }
+
+        foreach (var option in MisplacedOptions.Where(one => one == words[0] || (one == DryRun && hasDryRun)))
+        {
+            call.Session.Warn($"{option} is passed to the container, because options of the service come before the image");
+        }
     }
 
     /// <summary>Refuses settings that have no effect in the service's mode.</summary>

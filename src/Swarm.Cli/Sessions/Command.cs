@@ -28,6 +28,9 @@ internal sealed class Command(string usage, string summary, FlagSet flags, Argum
 /// <param name="Path">The command with its groups, such as docker container rm.</param>
 internal sealed record Invocation(Session Session, string Path, IReadOnlyList<string> Arguments, CancellationToken Cancellation)
 {
+    /// <summary>Whether -- stands before the arguments, by which the user says that none of them is a flag.</summary>
+    public bool HasEndOfFlags { get; init; }
+
     /// <summary>
     /// Runs the action for each argument and prints the arguments that succeed. A failure does not stop the others.
     /// </summary>
