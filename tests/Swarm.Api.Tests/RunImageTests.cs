@@ -9,7 +9,7 @@ using Swarm.Rpc.Work;
 
 namespace Swarm.Api.Tests;
 
-/// <summary>The task that `service run --image` gets.</summary>
+/// <summary>The task that `service run --image` gets, and what a dry run does with an image.</summary>
 public sealed class RunImageTests : IAsyncLifetime, IOutsideRegistries
 {
     private static readonly string Digest = "sha256:" + new string('a', 64);
@@ -79,6 +79,21 @@ public sealed class RunImageTests : IAsyncLifetime, IOutsideRegistries
         await _host.PostAsync("/services/web/run", $$"""{"Image":"{{image}}"}""", HttpStatusCode.BadRequest);
 
         Assert.Empty(_host.Store.View.Tasks);
+    }
+
+    [Theory]
+    [InlineData("own.test/app:2", "service's")]
+    [InlineData("other.test/app:2", "")]
+    public async Task Dry_update_shows_stored_credentials_only_to_their_registry(string image, string shown)
+    {
+        const string body = """
+            {"UpdateServices":[{"ID":"web","Spec":
+            {"Name":"web","Labels":{"swarm.update":"digest"},"TaskTemplate":{"ContainerSpec":{"Image":"IMAGE"}}}}]}
+            """;
+
+        await _host.PostAsync("/swarm/dry-run", body.Replace("IMAGE", image, StringComparison.Ordinal));
+
+        Assert.Equal([shown], _shownCredentials);
     }
 
     Task<string> IOutsideRegistries.DigestOfAsync(string tag, string auth, CancellationToken cancellation)

@@ -1,4 +1,5 @@
 using Swarm.Images;
+using Swarm.Images.Images;
 using Swarm.Manager.Control;
 using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Features.Cron;
@@ -146,7 +147,15 @@ public sealed class ManagerAccess(
         ServiceSpec spec,
         ServiceSpec? before,
         CancellationToken cancellation
-    ) => node.Follower?.PrepareAsync(spec, before, cancellation) ?? Task.FromResult<(ServiceSpec, string?)>((spec, null));
+    )
+    {
+        // A registry must not see the password of another.
+        var isSameRegistry = before is not null && RegistryOf(before) == RegistryOf(spec);
+        return node.Follower?.PrepareAsync(spec, isSameRegistry ? before : null, cancellation)
+            ?? Task.FromResult<(ServiceSpec, string?)>((spec, null));
+
+        static string? RegistryOf(ServiceSpec service) => ImageReference.TryParse(service.Task.Container.Image, out _)?.Host;
+    }
 
     /// <summary>Returns a view that contains every write acknowledged before the call, by any manager.</summary>
     public ValueTask<StoreView> ReadAsync(CancellationToken cancellation) => Store.ReadAsync(cancellation);

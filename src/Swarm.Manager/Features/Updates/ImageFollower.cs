@@ -82,7 +82,7 @@ public sealed class ImageFollower(IObjectStore store, ClusterImages images, IOut
     /// Adds the manager's credentials and the digest to a spec that a user sends, if its labels ask for them. The first
     /// tasks can then pull, and the first check does not replace them.
     /// </summary>
-    /// <param name="before">The current spec of a service that is being updated.</param>
+    /// <param name="before">The current spec of a service that is being updated, if its registry stays the same.</param>
     /// <returns>The spec, and a warning if something could not be added.</returns>
     public async Task<(ServiceSpec Spec, string? Warning)> PrepareAsync(
         ServiceSpec spec,
