@@ -108,5 +108,28 @@ public sealed class DryRunTests
             $$"""{"Name":"shop_key.2","Labels":{"{{StackName.Label}}":"shop","{{ProjectLabels.Key}}":"{{key}}"},"Data":"YQ=="}""";
     }
 
+    [Fact]
+    public async Task Promoted_node_meets_a_constraint_on_the_role()
+    {
+        await using var host = await ClusterHost.StartManagerAsync();
+        const string spec = """
+            {"Name":"web","Mode":{"Global":{}},
+            "TaskTemplate":{"Placement":{"Constraints":["node.role==manager"]},"ContainerSpec":{"Image":"busybox"}}}
+            """;
+        await host.PostAsync("/services/create", spec, HttpStatusCode.Created);
+        var worker = new Node
+        {
+            Id = "worker",
+            Description = new() { Hostname = "w1" },
+            Status = new() { State = NodeState.Ready },
+        };
+        await host.CommitAsync(all => all.Create(worker));
+
+        var result = await host.PostAsync(Route, """{"UpdateNodes":[{"ID":"w1","Spec":{"Role":"manager","Availability":"active"}}]}""");
+
+        Assert.Contains("start on w1", result.GetProperty("Lines").GetRawText());
+        Assert.Equal(NodeRole.Worker, host.Store.View.Nodes.Find("worker")!.Role);
+    }
+
     private static string? LineOf(JsonElement result) => result.GetProperty("Lines")[0].GetString();
 }

@@ -10,6 +10,7 @@ using Swarm.Api.Wire;
 using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Forecasts;
 using Swarm.Manager.Inventory;
+using Swarm.Manager.Membership;
 
 namespace Swarm.Api.DryRuns;
 
@@ -88,6 +89,11 @@ internal static class DryRunEndpoint
             var wanted = NodeMapping.Read(update.Spec ?? new NodeSpec());
             var node = trial.Store.View.Node(update.ID ?? "");
             await trial.Nodes.UpdateAsync(node.Id, node.Meta.Version, wanted, cancellation);
+            if (wanted.Role != node.Role)
+            {
+                var view = trial.Store.View;
+                await trial.Store.CommitAsync(RoleChange.To(wanted.Role, view.Node(node.Id), view), cancellation);
+            }
         }
 
         List<string> warnings = [];

@@ -114,10 +114,7 @@ public sealed class RoleReconciler(
 
     private async Task<bool> PromoteAsync(Node node, CancellationToken cancellation)
     {
-        var commit = await store.CommitAsync(
-            new StoreTransaction().Update(node with { Role = NodeRole.Manager, PromotedAt = store.View.Index }),
-            cancellation
-        );
+        var commit = await store.CommitAsync(RoleChange.To(NodeRole.Manager, node, store.View), cancellation);
         if (commit.IsCommitted)
         {
             log.Promoted(node.Id);
@@ -135,10 +132,7 @@ public sealed class RoleReconciler(
             return false;
         }
 
-        var commit = await store.CommitAsync(
-            new StoreTransaction().Update(node with { Role = NodeRole.Worker, Manager = null }),
-            cancellation
-        );
+        var commit = await store.CommitAsync(RoleChange.To(NodeRole.Worker, node, store.View), cancellation);
         if (commit.IsCommitted)
         {
             log.Demoted(node.Id);
