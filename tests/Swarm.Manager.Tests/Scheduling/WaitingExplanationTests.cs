@@ -238,6 +238,27 @@ public sealed class WaitingExplanationTests
         Assert.Equal("web.3 waits: the scheduler is about to assign a node", _cluster.Waiting.Text);
     }
 
+    [Theory]
+    [InlineData("self")]
+    [InlineData("b")]
+    public void Remedy_has_the_id_of_a_node_whose_name_means_something_else(string name)
+    {
+        _cluster.Describe("a", description => description with { Hostname = name });
+        _cluster.Set("a", NodeAvailability.Pause);
+        _cluster.Loops.Node("b", node => node with { Status = new() { State = NodeState.Down } });
+        _cluster.Create(1, new TaskSpec());
+
+        Assert.Equal("A task would fit on a if you run `swarm node update --availability active a`", _cluster.Waiting.Remedies[0]);
+    }
+
+    [Fact]
+    public void Update_of_a_job_is_said_to_run_it_again()
+    {
+        _cluster.Create(new ServiceSpec { Mode = ServiceMode.GlobalJob, Task = Reserving(2000) });
+
+        Assert.EndsWith("--reserve-memory 1024MiB web` (which runs the job again)", _cluster.Waiting.Remedies[0]);
+    }
+
     private void Expect(params string[] lines)
     {
         var waiting = _cluster.Waiting;

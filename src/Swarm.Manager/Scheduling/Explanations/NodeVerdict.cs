@@ -9,7 +9,7 @@ namespace Swarm.Manager.Scheduling.Explanations;
 /// <summary>What the scheduler's filters say about one node, as a waiting task finds it.</summary>
 /// <param name="FitsSoon">Whether the task will fit once the tasks have gone that are stopping.</param>
 /// <param name="FitsOnTwin">Whether it would fit on a new node with the same size and labels.</param>
-internal sealed record NodeVerdict(string Name, List<Lack> Lacks, bool FitsSoon, bool FitsOnTwin)
+internal sealed record NodeVerdict(Node Node, string Name, List<Lack> Lacks, bool FitsSoon, bool FitsOnTwin)
 {
     /// <param name="outcome">The state after a whole plan, in which the task still waits.</param>
     internal static List<NodeVerdict> For(Draft outcome, SwarmTask task)
@@ -26,6 +26,7 @@ internal sealed record NodeVerdict(string Name, List<Lack> Lacks, bool FitsSoon,
             var node = found.Fork();
             node.Release(hold => (hold.Task.ServiceId, hold.Task.Slot) == (task.ServiceId, task.Slot));
             return new(
+                node.Node,
                 new VolumeMap(view).NameOfNode(node.Id),
                 [.. LacksOf(node)],
                 FitsSoon: !LacksOf(node.Without(other => other.DesiredState > TaskState.Running)).Any(),

@@ -85,7 +85,7 @@ internal sealed class WaitingTasks(StoreView view)
             .SelectMany(named => NodeVerdict.For(Outcome, named.Task))
             .OrderBy(node => node.Name, StringComparer.Ordinal)
             .ToList();
-        return plain with { Lacks = [.. LinesOf(nodes)], Remedies = [.. Advice.For(nodes)] };
+        return plain with { Lacks = [.. LinesOf(nodes)], Remedies = [.. Advice.For(view, nodes)] };
     }
 
     /// <summary>All that can make waiting tasks of one service find the nodes different.</summary>

@@ -40,7 +40,7 @@ internal sealed class ConstraintFilter : INodeFilter
             var isOnlyOneForKey = all.Count(other => other.Key == constraint.Key) == 1;
             if (constraint is { Equal: true, NodeLabel: { Length: > 0 } label } && actual == "" && isOnlyOneForKey)
             {
-                remedies.Add(Remedy.UpdateNode(RemedyKind.Label, node.Node, "--label-add", $"{label}={constraint.Value}"));
+                remedies.Add(Remedy.UpdateNode(RemedyKind.Label, "--label-add", $"{label}={constraint.Value}"));
             }
 
             var instead = actual switch

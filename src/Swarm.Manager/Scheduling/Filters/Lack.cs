@@ -23,20 +23,28 @@ internal enum RemedyKind
     ChangeSoftware,
 }
 
-/// <param name="Text">Continues "A task would fit on NODE if you".</param>
-internal sealed record Remedy(RemedyKind Kind, string Text)
+/// <param name="TextFor">Continues "A task would fit on NODE if you". It gets the word by which a command finds that node.</param>
+internal sealed record Remedy(RemedyKind Kind, Func<string, string> TextFor)
 {
+    internal Remedy(RemedyKind kind, string text)
+        : this(kind, _ => text) { }
+
     /// <summary>The share of a reservation that is missing, which orders remedies of one kind.</summary>
     internal double Shortfall { get; init; }
 
+    /// <param name="words">The arguments of `swarm` that come before the node.</param>
+    internal static Remedy RunForNode(RemedyKind kind, params string[] words) => new(kind, node => $"run {CommandOf([.. words, node])}");
+
+    internal static Remedy UpdateService(RemedyKind kind, SwarmTask task, string flag, string value)
+    {
+        var effect = task.JobIteration is null ? "" : " (which runs the job again)";
+        return new(kind, $"run {CommandOf("service", "update", flag, value, task.ServiceName)}{effect}");
+    }
+
+    internal static Remedy UpdateNode(RemedyKind kind, string flag, string value) => RunForNode(kind, "node", "update", flag, value);
+
     /// <param name="words">The arguments of `swarm`.</param>
-    internal static Remedy Run(RemedyKind kind, params string[] words) => new(kind, $"run `swarm {string.Join(' ', words.Select(Quote))}`");
-
-    internal static Remedy UpdateService(RemedyKind kind, SwarmTask task, string flag, string value) =>
-        Run(kind, "service", "update", flag, value, task.ServiceName);
-
-    internal static Remedy UpdateNode(RemedyKind kind, Node node, string flag, string value) =>
-        Run(kind, "node", "update", flag, value, node.Description.Hostname is { Length: > 0 } name ? name : node.Id);
+    internal static string CommandOf(params string[] words) => $"`swarm {string.Join(' ', words.Select(Quote))}`";
 
     /// <summary>Users paste these commands into a shell, and a worker chooses its own host name.</summary>
     private static string Quote(string word) =>

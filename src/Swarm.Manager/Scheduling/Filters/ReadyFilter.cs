@@ -30,7 +30,7 @@ internal sealed class ReadyFilter : INodeFilter
 
         if (node.Node.Spec.Availability != NodeAvailability.Active)
         {
-            var activate = Remedy.UpdateNode(RemedyKind.Activate, node.Node, "--availability", "active");
+            var activate = Remedy.UpdateNode(RemedyKind.Activate, "--availability", "active");
             yield return new Lack(node.Node.Spec.Availability == NodeAvailability.Drain ? "drained" : "paused", [activate]);
         }
     }

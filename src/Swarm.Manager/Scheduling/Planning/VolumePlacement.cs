@@ -75,7 +75,7 @@ internal sealed class VolumePlacement(Outlook outlook)
             var binds = Binds(volume);
             if (binds && volume.NodeId != node.Id)
             {
-                var move = Remedy.Run(RemedyKind.MoveData, "volume", "move", volume.Name, _map.NameOfNode(node.Id));
+                var move = Remedy.RunForNode(RemedyKind.MoveData, "volume", "move", volume.Name);
                 List<Remedy> remedies = _map.HasNamesake(volume, node.Id) ? [] : [move];
                 yield return new Lack($"volume {volume.Name} is on {_map.NameOfNode(volume.NodeId)}", remedies);
             }
