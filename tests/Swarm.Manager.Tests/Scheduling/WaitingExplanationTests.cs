@@ -259,6 +259,26 @@ public sealed class WaitingExplanationTests
         Assert.EndsWith("--reserve-memory 1024MiB web` (which runs the job again)", _cluster.Waiting.Remedies[0]);
     }
 
+    [Fact]
+    public void Project_leaves_its_node_by_a_deployment()
+    {
+        var labels = new Annotations().Labels.Add(ProjectLabels.Node, "gone");
+        var task = new TaskSpec { Placement = new() { Constraints = ["node.hostname==gone"] } };
+        _cluster.Create(new ServiceSpec { Annotations = new() { Labels = labels }, Task = task });
+
+        var remedy = Assert.Single(_cluster.Waiting.Remedies);
+        Assert.Equal("A task would fit on a if you move the project with `swarm stack deploy --node a`", remedy);
+    }
+
+    [Fact]
+    public void Constraint_stays_if_data_would_not_follow()
+    {
+        var task = new TaskSpec { Placement = new() { Constraints = ["node.hostname==gone"] } };
+        _cluster.Create(1, Mounting(task, MountType.Bind, "/srv/uploads"));
+
+        Assert.Empty(_cluster.Waiting.Remedies);
+    }
+
     private void Expect(params string[] lines)
     {
         var waiting = _cluster.Waiting;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
+using Swarm.Model.Templates;
 
 namespace Swarm.Manager.Scheduling.Filters;
 
@@ -34,7 +35,7 @@ internal sealed class ConstraintFilter : INodeFilter
             }
 
             var actual = constraint.ValueOn(node.Node);
-            List<Remedy> remedies = [Remedy.UpdateService(RemedyKind.RemoveConstraint, needs.Task, "--constraint-rm", text)];
+            List<Remedy> remedies = WaysToLift(text, needs.Task, node.Node);
 
             // Other services may rely on a label that the node has, and another constraint may contradict this one.
             var isOnlyOneForKey = all.Count(other => other.Key == constraint.Key) == 1;
@@ -52,6 +53,24 @@ internal sealed class ConstraintFilter : INodeFilter
             yield return new Lack($"{text} is not met ({instead})", remedies);
         }
     }
+
+    private static List<Remedy> WaysToLift(string constraint, SwarmTask task, Node node)
+    {
+        // The next deployment would bring that constraint back, and only a deployment moves the whole project.
+        if (task.ServiceLabels.GetValueOrDefault(ProjectLabels.Node) is { } kept && constraint == $"node.hostname=={kept}")
+        {
+            var deploy = Remedy.CommandOf("stack", "deploy", "--node", node.Description.Hostname);
+            return [new Remedy(RemedyKind.RemoveConstraint, $"move the project with {deploy}")];
+        }
+
+        var mayLoseData = task.Spec.Container.Mounts.Any(mount => StaysBehind(MountClass.Of(task, mount)));
+        return mayLoseData ? [] : [Remedy.UpdateService(RemedyKind.RemoveConstraint, task, "--constraint-rm", constraint)];
+    }
+
+    /// <summary>The cluster moves only the plain volumes that one slot has to itself.</summary>
+    private static bool StaysBehind(MountClass mount) =>
+        mount is { HoldsData: true, IsShared: false }
+        && mount is { Place: MountPlace.Path or MountPlace.Device } or { Place: MountPlace.Volume, IsOwned: false };
 
     private static bool AllSatisfied(ImmutableArray<Constraint> constraints, Node node)
     {
