@@ -1,4 +1,5 @@
 using Swarm.Manager.Features.Updates;
+using Swarm.Manager.Forecasts;
 using Swarm.Manager.Membership.Certificates;
 using Swarm.Manager.Operations.Logs;
 using Swarm.Model;
@@ -19,6 +20,9 @@ public interface INodeLifecycle
 
     /// <summary>Checks the tags of services, or <c>null</c> if this node is not a manager.</summary>
     ImageFollower? Follower { get; }
+
+    /// <summary>Is shared with the web page. Is <c>null</c> if this node is not a manager.</summary>
+    PlanQueue? Plans { get; }
 
     /// <summary>The port of this manager's registry; <c>null</c> if the node serves none.</summary>
     ServedPort? RegistryPort { get; }

@@ -2,6 +2,7 @@ using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Swarm.Manager.Control;
 using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Forecasts;
 using Swarm.Manager.Operations.Images;
 using Swarm.Security.Audit;
 using Swarm.Store;
@@ -10,7 +11,7 @@ using Swarm.Ui.Pages;
 namespace Swarm.Ui;
 
 /// <summary>Asks for the confirmation of an action, carries it out, and records it.</summary>
-internal sealed class ActionForms(IObjectStore store, ClusterActions actions, PageAudit audit)
+internal sealed class ActionForms(IObjectStore store, ClusterActions actions, PlanQueue plans, PageAudit audit)
 {
     internal PageAction? Find(string verb, string id) =>
         actions.Of(store.View, id).FirstOrDefault(action => ClusterActions.VerbOf(action.Label) == verb);
@@ -46,7 +47,7 @@ internal sealed class ActionForms(IObjectStore store, ClusterActions actions, Pa
             await show(Confirmation(action, preview, problem), StatusCodes.Status409Conflict);
         }
 
-        Task<Preview> PreviewAsync() => Preview.OfAsync(store.View, action, context.RequestAborted);
+        Task<Preview> PreviewAsync() => Preview.OfAsync(store.View, plans, action, context.RequestAborted);
     }
 
     /// <summary>Returns why the action failed, or <c>null</c>.</summary>

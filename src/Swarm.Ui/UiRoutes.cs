@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Forecasts;
 using Swarm.Manager.Operations.Load;
 using Swarm.Manager.Operations.Logs;
 using Swarm.Model;
@@ -14,6 +15,7 @@ namespace Swarm.Ui;
 internal sealed partial class UiRoutes(
     IObjectStore store,
     NodeTaskAccess tasks,
+    PlanQueue plans,
     ActionForms? actions,
     PageAudit audit,
     TimeProvider time,
@@ -40,7 +42,9 @@ internal sealed partial class UiRoutes(
             ["data"] => ShowAsync(ClusterPages.Data),
             ["sites"] => ShowAsync(ClusterPages.Sites),
             ["services"] => ShowAsync(ServicePages.List),
-            ["services", var name] when view.Services.FindByName(name) is { } service => ShowAsync(ServicePages.Of(service, isReadOnly)),
+            ["services", var name] when view.Services.FindByName(name) is { } service => ShowAsync(
+                ServicePages.Of(service, plans, isReadOnly)
+            ),
             ["logs", var id] when view.Services.Find(id) is not null => _streams.SendLogAsync(context, id, end),
             ["shell", var id] when context.WebSockets.IsWebSocketRequest => RunShellAsync(context, id, visitor.Session, end),
             ["shell", var id] when view.Tasks.Find(id) is { } task => ShowAsync(ServicePages.ShellOf(task)),

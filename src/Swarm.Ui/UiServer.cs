@@ -11,6 +11,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Swarm.Api;
 using Swarm.Manager.Control;
+using Swarm.Manager.Forecasts;
 using Swarm.Manager.Membership.Certificates;
 using Swarm.Manager.Operations.Logs;
 using Swarm.Manager.Operations.Ui;
@@ -50,6 +51,9 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
 
     /// <summary>Is told whether the page is served.</summary>
     public ServedPort Port { get; init; } = new();
+
+    /// <summary>Is shared with the API.</summary>
+    public PlanQueue Plans { get; init; } = new();
 
     /// <summary>Records logins, actions and shells.</summary>
     public AuditTrail Audit { get; init; } = AuditTrail.None;
@@ -156,9 +160,9 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
         guard.CountBuffers(builder);
         var tokens = new UiTokens(settings.Key, time);
         var audit = new PageAudit(Audit, time);
-        var actions = Services is null ? null : new ActionForms(store, new ClusterActions(Services, new NodeControl(store)), audit);
+        var actions = Services is null ? null : new ActionForms(store, new ClusterActions(Services, new NodeControl(store)), Plans, audit);
         Entrance[] entrances = [new(tokens, IsReadOnly: false), new(tokens.ForReaders(), IsReadOnly: true)];
-        var gate = new UiGate(entrances, _spent, new UiRoutes(store, tasks, actions, audit, time, logger), audit, time, logger);
+        var gate = new UiGate(entrances, _spent, new UiRoutes(store, tasks, Plans, actions, audit, time, logger), audit, time, logger);
         var server = builder.Build();
         server.Use(ListenerGuard.CountRequests);
         server.UseWebSockets(new WebSocketOptions { KeepAliveInterval = IdleTimeout, KeepAliveTimeout = IdleTimeout });

@@ -8,6 +8,7 @@ using Swarm.Engine.Runtime;
 using Swarm.Images;
 using Swarm.Manager.Control;
 using Swarm.Manager.Features.Updates;
+using Swarm.Manager.Forecasts;
 using Swarm.Manager.Membership.Certificates;
 using Swarm.Manager.Operations.Logs;
 using Swarm.Model;
@@ -236,6 +237,8 @@ public sealed class FakeNode(MemoryStore store) : INodeLifecycle
     }
 
     ServedPort? INodeLifecycle.RegistryPort => null;
+
+    PlanQueue? INodeLifecycle.Plans { get; } = new();
 
     ServedPort? INodeLifecycle.UiPort => null;
 

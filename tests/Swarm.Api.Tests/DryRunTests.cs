@@ -131,5 +131,14 @@ public sealed class DryRunTests
         Assert.Equal(NodeRole.Worker, host.Store.View.Nodes.Find("worker")!.Role);
     }
 
+    [Fact]
+    public async Task Empty_request_runs_no_loops()
+    {
+        await using var host = await ClusterHost.StartManagerAsync();
+        await host.PostAsync("/services/create", Web, HttpStatusCode.Created);
+
+        Assert.Equal("No task would start, move or stop", LineOf(await host.PostAsync(Route, "{}")));
+    }
+
     private static string? LineOf(JsonElement result) => result.GetProperty("Lines")[0].GetString();
 }

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Manager.Control;
+using Swarm.Manager.Forecasts;
 using Swarm.Manager.Operations.Logs;
 using Swarm.Manager.Operations.Ui;
 using Swarm.Security.Audit;
@@ -22,8 +23,8 @@ internal sealed class PageRig
         var (audit, log) = (new PageAudit(AuditTrail.None, Time), NullLogger.Instance);
         (Store, Tokens) = (new MemoryStore(Time), new UiTokens(new byte[32], Time));
         Services = new ServiceControl(Store, new IdSource(new Random(1)), Time);
-        var actions = new ActionForms(Store, new ClusterActions(Services, new NodeControl(Store)), audit);
-        var routes = new UiRoutes(Store, new NodeTaskAccess(Store, null!, Time), actions, audit, Time, log);
+        var actions = new ActionForms(Store, new ClusterActions(Services, new NodeControl(Store)), Plans, audit);
+        var routes = new UiRoutes(Store, new NodeTaskAccess(Store, null!, Time), Plans, actions, audit, Time, log);
         _gate = new UiGate(
             [new(Tokens, false), new(Tokens.ForReaders(), true)],
             new SpentTokens(Store, Time, log),
@@ -35,6 +36,8 @@ internal sealed class PageRig
     }
 
     internal FakeTimeProvider Time { get; } = new();
+
+    internal PlanQueue Plans { get; } = new();
 
     internal MemoryStore Store { get; }
 

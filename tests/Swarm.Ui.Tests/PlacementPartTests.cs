@@ -34,8 +34,12 @@ public sealed class PlacementPartTests
         };
         await page.Store.CommitAsync(new StoreTransaction().Create(node).Create(task), CancellationToken.None);
 
+        await page.Plans.Turn.WaitAsync(CancellationToken.None);
+        var (_, busy) = await page.SendAsync(page.Tokens, "services/web");
+        page.Plans.Turn.Release();
         var (_, text) = await page.SendAsync(page.Tokens, "services/web");
 
+        Assert.Contains("The manager is busy with another plan", busy);
         Assert.Contains("web.1 waits: no suitable node<div>w1: paused</div>", text);
         Assert.Contains("A task would fit on w1 if you run `swarm node update --availability active w1`", text);
     }

@@ -36,7 +36,9 @@ internal static class DryRunEndpoint
 
         var before = await access.ReadAsync(cancellation);
         List<string> warnings = [];
-        var forecast = await Forecaster.RunAsync(before, copy => ChangeAsync(access.On(copy)), cancellation);
+        var forecast = IsEmpty(asked)
+            ? new Forecast([], [], [])
+            : await access.Plans.ForecastAsync(before, copy => ChangeAsync(access.On(copy)), cancellation);
         await context.WriteJsonAsync(DryRunWriter.Write(before, forecast, warnings), DryRunJson.Default.DryRunResult);
 
         async Task ChangeAsync(ManagerAccess trial)
@@ -105,6 +107,14 @@ internal static class DryRunEndpoint
         }
 
         return warnings;
+    }
+
+    /// <summary>Clients send an empty request to learn whether the route exists.</summary>
+    private static bool IsEmpty(DryRunRequest asked)
+    {
+        var hasServices = Each(asked.CreateServices).Any() || Each(asked.UpdateServices).Any() || Each(asked.RollBackServices).Any();
+        var hasNodes = Each(asked.UpdateNodes).Any() || Each(asked.RemoveNodes).Any();
+        return !hasServices && !hasNodes;
     }
 
     /// <summary>JSON may have null in place of a list, and of its items.</summary>

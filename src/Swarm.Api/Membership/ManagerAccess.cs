@@ -4,6 +4,7 @@ using Swarm.Manager.Control;
 using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Features.Cron;
 using Swarm.Manager.Features.Updates;
+using Swarm.Manager.Forecasts;
 using Swarm.Manager.Membership.Certificates;
 using Swarm.Manager.Operations.Backup;
 using Swarm.Manager.Operations.Checkups;
@@ -75,6 +76,9 @@ public sealed class ManagerAccess(
     public RegistryCatalog RegistryCatalog => new(Store);
 
     public ClusterControl Cluster => new(Store, newToken, roots);
+
+    /// <exception cref="EngineException">503: this node is not a manager.</exception>
+    internal PlanQueue Plans => node.Plans ?? throw new EngineException(503, NoManagerText(node.State));
 
     internal RootRotationPolicy Roots => roots;
 

@@ -26,6 +26,7 @@ internal static class RebalanceEndpoint
         var (service, withVolumes) = (context.RouteString("id"), context.QueryParsedBool("volumes"));
         var moves = await RebalanceForecast.RunAsync(
             access.Store,
+            access.Plans,
             store => access.Services.On(store).RebalanceAsync(service, budget, withVolumes, context.RequestAborted),
             context.QueryParsedBool("dryRun"),
             context.RequestAborted

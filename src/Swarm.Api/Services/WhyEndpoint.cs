@@ -5,7 +5,6 @@ using Swarm.Api.Http;
 using Swarm.Api.Membership;
 using Swarm.Api.Wire;
 using Swarm.Manager.Control.Requests;
-using Swarm.Manager.Scheduling.Explanations;
 
 namespace Swarm.Api.Services;
 
@@ -18,9 +17,10 @@ internal static class WhyEndpoint
     private static async Task RespondAsync(HttpContext context, ManagerAccess access)
     {
         var view = await access.ReadAsync(context.RequestAborted);
+        var all = await access.Plans.ExplainAsync(view, view.Service(context.RouteString("id")), context.RequestAborted);
         IReadOnlyList<TaskExplanation> explanations =
         [
-            .. from found in ServiceExplanation.Of(view, view.Service(context.RouteString("id")))
+            .. from found in all
             select new TaskExplanation(found.Tasks, found.Node, found.Text, found.Lacks, found.Remedies),
         ];
         await context.WriteJsonAsync(explanations, ExplanationJson.Default.IReadOnlyListTaskExplanation);

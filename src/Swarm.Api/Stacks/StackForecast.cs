@@ -2,7 +2,6 @@ using Swarm.Api.DryRuns;
 using Swarm.Api.Membership;
 using Swarm.Api.Networks;
 using Swarm.Api.Wire;
-using Swarm.Manager.Forecasts;
 using Swarm.Store;
 
 namespace Swarm.Api.Stacks;
@@ -20,7 +19,7 @@ internal static class StackForecast
         CancellationToken cancellation
     )
     {
-        var forecast = await Forecaster.RunAsync(
+        var forecast = await access.Plans.ForecastAsync(
             before,
             copy => new StackRehearsal(access.RehearsingOn(copy), networks, cancellation).BeginAsync(steps),
             cancellation

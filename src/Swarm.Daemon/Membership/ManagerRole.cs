@@ -8,6 +8,7 @@ using Swarm.Manager.Control;
 using Swarm.Manager.Dispatch;
 using Swarm.Manager.Features;
 using Swarm.Manager.Features.Updates;
+using Swarm.Manager.Forecasts;
 using Swarm.Manager.Inventory;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Membership;
@@ -82,6 +83,8 @@ internal sealed class ManagerRole : IAsyncDisposable
 
     internal required ContentHandover Handover { get; init; }
 
+    internal required PlanQueue Plans { get; init; }
+
     internal ServedPort? RegistryPort { get; private init; }
 
     internal ServedPort? UiPort { get; private init; }
@@ -144,9 +147,9 @@ internal sealed class ManagerRole : IAsyncDisposable
 
         var images = new ClusterImages(store, nodes, parts.Time, tags);
         var follower = new ImageFollower(store, images, new OutsideRegistries(parts.Tasks.Images?.Queries), parts.Time);
-        var (uiPort, registryPort) = (new ServedPort(), new ServedPort());
+        var (uiPort, registryPort, plans) = (new ServedPort(), new ServedPort(), new PlanQueue());
         parts.Tasks.Monitoring?.Start(loops, store);
-        loops.Run("web page", WebPage(parts, store, nodes, uiPort).RunAsync);
+        loops.Run("web page", WebPage(parts, store, nodes, uiPort, plans).RunAsync);
         var registry = parts.Tasks.Images?.Registry;
         var peers = new RegistryPeers(channels);
         ImageKeeper? keeper = null;
@@ -191,6 +194,7 @@ internal sealed class ManagerRole : IAsyncDisposable
             Handover = new ContentHandover(store, peers, parts.Time),
             RegistryPort = registry is null ? null : registryPort,
             UiPort = uiPort,
+            Plans = plans,
             Services = new RpcServices
             {
                 Dispatcher = dispatcher,
@@ -301,7 +305,13 @@ internal sealed class ManagerRole : IAsyncDisposable
         await Store.DisposeAsync();
     }
 
-    private static UiServer WebPage(ClusterMember.Parts parts, ReplicatedStore store, NodeWorkClient nodes, ServedPort port) =>
+    private static UiServer WebPage(
+        ClusterMember.Parts parts,
+        ReplicatedStore store,
+        NodeWorkClient nodes,
+        ServedPort port,
+        PlanQueue plans
+    ) =>
         new(
             store,
             parts.Credentials.Identity.NodeId,
@@ -312,6 +322,7 @@ internal sealed class ManagerRole : IAsyncDisposable
         {
             Services = new ServiceControl(store, new IdSource(parts.Random), parts.Time),
             Port = port,
+            Plans = plans,
             Audit = parts.Tasks.Audit,
         };
 

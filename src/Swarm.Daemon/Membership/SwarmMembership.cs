@@ -6,6 +6,7 @@ using Swarm.Daemon.Networks;
 using Swarm.Daemon.State;
 using Swarm.Images;
 using Swarm.Manager.Features.Updates;
+using Swarm.Manager.Forecasts;
 using Swarm.Manager.Membership.Certificates;
 using Swarm.Manager.Operations.Logs;
 using Swarm.Model;
@@ -63,6 +64,8 @@ internal sealed partial class SwarmMembership(
     public IObjectStore? Store => _member?.Manager?.Store;
 
     public ImageFollower? Follower => _member?.Manager?.Follower;
+
+    public PlanQueue? Plans => _member?.Manager?.Plans;
 
     public ServedPort? RegistryPort => _member?.Manager?.RegistryPort;
 

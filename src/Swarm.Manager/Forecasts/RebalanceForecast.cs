@@ -10,6 +10,7 @@ public static class RebalanceForecast
     /// <param name="rebalance">Makes the request on a store: first on a copy, and then on the real one unless this is a dry run.</param>
     public static async Task<IReadOnlyList<TaskMove>> RunAsync(
         IObjectStore store,
+        PlanQueue plans,
         Func<IObjectStore, Task<IReadOnlyList<TaskMove>>> rebalance,
         bool isDryRun,
         CancellationToken cancellation
@@ -17,7 +18,7 @@ public static class RebalanceForecast
     {
         IReadOnlyList<TaskMove> rehearsed = [];
         var before = await store.ReadAsync(cancellation);
-        var forecast = await Forecaster.RunAsync(before, async copy => rehearsed = await rebalance(copy), cancellation);
+        var forecast = await plans.ForecastAsync(before, async copy => rehearsed = await rebalance(copy), cancellation);
         var slots = forecast.Slots.ToLookup(slot => (slot.Service, slot.Slot), slot => slot.ToNodeId);
         var moves = isDryRun ? rehearsed : await rebalance(store);
         return [.. moves.Select(move => move with { ToNodeId = slots[(move.Task.ServiceName, move.Task.Slot)].FirstOrDefault("") })];

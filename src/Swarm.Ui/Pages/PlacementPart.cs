@@ -1,10 +1,11 @@
+using Swarm.Manager.Forecasts;
 using Swarm.Manager.Scheduling.Explanations;
 using Swarm.Model;
 
 namespace Swarm.Ui.Pages;
 
 /// <summary>The sentences of `service why` on one open page. They may cost a whole plan, so they follow the cluster more slowly.</summary>
-internal sealed class PlacementPart
+internal sealed class PlacementPart(PlanQueue plans)
 {
     private const int MaxExplanations = 100;
 
@@ -16,13 +17,14 @@ internal sealed class PlacementPart
     internal Html Render(Snapshot snapshot, Service service)
     {
         // The time of day can also step back.
-        if (_html is null || (snapshot.Now - _madeAt).Duration() >= Interval)
+        var isDue = _html is null || (snapshot.Now - _madeAt).Duration() >= Interval;
+        if (isDue && plans.TryExplain(snapshot.View, service) is { } explanations)
         {
-            _html = Of(ServiceExplanation.Of(snapshot.View, service));
+            _html = Of(explanations);
             _madeAt = snapshot.Now;
         }
 
-        return _html;
+        return _html ?? Html.Of($"<p>The manager is busy with another plan. This part follows in a moment.</p>");
     }
 
     /// <summary>The tasks that wait come first, so that the limit does not hide them.</summary>

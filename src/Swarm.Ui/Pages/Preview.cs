@@ -10,7 +10,7 @@ namespace Swarm.Ui.Pages;
 /// <param name="Digest">Changes with the sentences, so that a form confirms only those that its user has seen.</param>
 internal sealed record Preview(Html Text, string Digest)
 {
-    internal static async Task<Preview> OfAsync(StoreView view, PageAction action, CancellationToken cancellation)
+    internal static async Task<Preview> OfAsync(StoreView view, PlanQueue plans, PageAction action, CancellationToken cancellation)
     {
         if (action.Trial is not { } trial)
         {
@@ -19,7 +19,7 @@ internal sealed record Preview(Html Text, string Digest)
 
         try
         {
-            return Of(view, await Forecaster.RunAsync(view, copy => trial(copy, cancellation), cancellation));
+            return Of(view, await plans.ForecastAsync(view, copy => trial(copy, cancellation), cancellation));
         }
         catch (ControlException refusal)
         {

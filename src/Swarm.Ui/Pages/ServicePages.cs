@@ -1,6 +1,7 @@
 using Swarm.Api.Services;
 using Swarm.Api.Wire;
 using Swarm.Manager.Control;
+using Swarm.Manager.Forecasts;
 using Swarm.Model;
 using Swarm.Store;
 using static Swarm.Ui.Pages.Parts;
@@ -16,9 +17,9 @@ internal static class ServicePages
 
     internal static Page List { get; } = new("Services", Section, RenderList);
 
-    internal static Page Of(Service service, bool isReadOnly)
+    internal static Page Of(Service service, PlanQueue plans, bool isReadOnly)
     {
-        var placement = new PlacementPart();
+        var placement = new PlacementPart(plans);
         return new(service.Spec.Annotations.Name, Section, snapshot => Render(snapshot, service.Id, placement, isReadOnly))
         {
             ServiceId = service.Id,

@@ -32,6 +32,9 @@ public static class ServiceExplanation
         return [.. hasNode[true].Select(placed.Explain).Concat(new WaitingTasks(view).Explain(hasNode[false])).Select(Printable)];
     }
 
+    internal static bool NeedsPlan(StoreView view, Service service) =>
+        view.TasksOfService(service.Id).Any(task => task.Status is { State: < TaskState.Assigned, Obstacle: TaskObstacle.NoNode });
+
     /// <summary>Returns the slot's holder and successor, or else a task that has ended for good, as those of jobs do.</summary>
     private static IEnumerable<NamedTask> TasksOf(StoreView view, Service service, Slot slot)
     {
