@@ -120,6 +120,16 @@ public sealed class ActionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Drain_is_confirmed_although_another_service_changes_elsewhere()
+    {
+        await AddAsync(NodeState.Ready, TaskOf("t1", 1), TaskOf("t2", 2));
+        var (_, shown) = await _page.SendAsync(_page.Tokens, "actions/drain/a");
+        await _page.Services.CreateAsync(SpecWith("key") with { Annotations = new() { Name = "other" } }, CancellationToken.None);
+
+        Assert.Equal(303, (await _page.SendAsync(_page.Tokens, "actions/drain/a", FormOf(shown))).Status);
+    }
+
+    [Fact]
     public async Task Drain_with_an_outdated_preview_only_shows_the_new_one()
     {
         await AddAsync(NodeState.Ready, TaskOf("t1", 1), TaskOf("t2", 2));

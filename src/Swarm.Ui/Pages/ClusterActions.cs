@@ -151,7 +151,7 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
         PageAction Set(string label, NodeAvailability availability, Html effect) =>
             new(label, target, effect, (_, _, end) => nodes.SetAvailabilityAsync(node.Id, availability, end))
             {
-                Trial = (copy, end) => new NodeControl(copy).SetAvailabilityAsync(node.Id, availability, end),
+                Trial = new(node.Id, (copy, end) => new NodeControl(copy).SetAvailabilityAsync(node.Id, availability, end)),
             };
     }
 

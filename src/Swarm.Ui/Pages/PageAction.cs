@@ -11,11 +11,14 @@ internal sealed record PageAction(string Label, ActionTarget Target, Html Effect
     /// <summary>The present number of replicas, if the user chooses a new one.</summary>
     internal ulong? Replicas { get; init; }
 
-    /// <summary>Makes the change on a copy of the state, if the action has a <see cref="Preview"/>.</summary>
-    internal Func<IObjectStore, CancellationToken, Task>? Trial { get; init; }
+    /// <summary>Is set if the action has a <see cref="Preview"/>.</summary>
+    internal NodeTrial? Trial { get; init; }
 
     internal string Question { get; init; } = $"{Label} {Target.Name}?";
 }
+
+/// <param name="Run">Changes the node on a copy of the state.</param>
+internal sealed record NodeTrial(string NodeId, Func<IObjectStore, CancellationToken, Task> Run);
 
 /// <param name="Kind">"service", "stack" or "node".</param>
 /// <param name="State">Changes with what the user has confirmed, so that a form which is sent twice does not undo a rollback.</param>

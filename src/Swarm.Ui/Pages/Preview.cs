@@ -7,7 +7,7 @@ using Swarm.Store;
 namespace Swarm.Ui.Pages;
 
 /// <summary>The dry run of an action.</summary>
-/// <param name="Digest">Changes with the sentences, so that a form confirms only those that its user has seen.</param>
+/// <param name="Digest">Changes with the effect on the node, so that a form confirms only the one that its user has seen.</param>
 internal sealed record Preview(Html Text, string Digest)
 {
     internal static async Task<Preview> OfAsync(StoreView view, PlanQueue plans, PageAction action, CancellationToken cancellation)
@@ -19,7 +19,7 @@ internal sealed record Preview(Html Text, string Digest)
 
         try
         {
-            return Of(view, await plans.ForecastAsync(view, copy => trial(copy, cancellation), cancellation));
+            return Of(view, await plans.ForecastAsync(view, copy => trial.Run(copy, cancellation), cancellation), trial.NodeId);
         }
         catch (ControlException refusal)
         {
@@ -28,14 +28,28 @@ internal sealed record Preview(Html Text, string Digest)
         }
     }
 
-    private static Preview Of(StoreView view, Forecast forecast)
+    private static Preview Of(StoreView view, Forecast forecast, string nodeId)
     {
         var lines = new ForecastText(view).LinesOf(forecast);
-
-        // A caveat comes and goes with any task that restarts, which must not keep an operator from acting.
-        var digest = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines.Select(line => line.Text))));
+        var digest = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', EffectsOn(nodeId, forecast).Order(StringComparer.Ordinal))));
         var caveats = forecast.Caveats.Select(caveat => new ForecastLine(caveat, IsWarning: true));
         return new(Html.Of($"{lines.Concat(caveats).Select(ParagraphOf)}"), Convert.ToHexStringLower(digest));
+    }
+
+    /// <summary>
+    /// Caveats, certainty and the nodes that tasks go to change with any other service that rolls, which must not keep an operator from
+    /// acting.
+    /// </summary>
+    private static IEnumerable<string> EffectsOn(string nodeId, Forecast forecast)
+    {
+        var slots = forecast.Slots.Where(slot => slot.FromNodeId == nodeId || slot.ToNodeId == nodeId).ToList();
+        var data = forecast.Data.Where(item => item.FromNodeId == nodeId || item.ToNodeId == nodeId);
+        var services = slots.Select(slot => slot.Service).ToHashSet();
+        var outages = forecast.Outages.Where(outage => services.Contains(outage.Service));
+        return slots
+            .Select(slot => $"{slot.Service} {slot.Slot} {slot.Action} {slot.KeepsRunning}")
+            .Concat(data.Select(item => $"{item.Service} {item.Name} {item.Fate}"))
+            .Concat(outages.Select(outage => $"{outage.Service} {outage.Lasts}"));
     }
 
     private static Html ParagraphOf(ForecastLine line) =>
