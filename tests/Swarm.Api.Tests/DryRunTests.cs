@@ -140,5 +140,16 @@ public sealed class DryRunTests
         Assert.Equal("No task would start, move or stop", LineOf(await host.PostAsync(Route, "{}")));
     }
 
+    [Fact]
+    public async Task Dry_rebalance_has_the_warnings_of_its_forecast()
+    {
+        await using var host = await ClusterHost.StartManagerAsync();
+        await host.PostAsync("/services/create", Web, HttpStatusCode.Created);
+
+        var result = await host.PostAsync("/services/web/rebalance?dryRun=true", "{}");
+
+        Assert.Contains("The cluster is changing already (web)", result.GetProperty("Warnings").GetRawText());
+    }
+
     private static string? LineOf(JsonElement result) => result.GetProperty("Lines")[0].GetString();
 }

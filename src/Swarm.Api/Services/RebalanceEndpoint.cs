@@ -24,11 +24,12 @@ internal static class RebalanceEndpoint
     {
         var budget = context.QueryString("budget") is { Length: > 0 } text ? Budget(text) : ServiceControl.MaxMoves;
         var (service, withVolumes) = (context.RouteString("id"), context.QueryParsedBool("volumes"));
-        var moves = await RebalanceForecast.RunAsync(
+        var isDryRun = context.QueryParsedBool("dryRun");
+        var forecast = await RebalanceForecast.RunAsync(
             access.Store,
             access.Plans,
             store => access.Services.On(store).RebalanceAsync(service, budget, withVolumes, context.RequestAborted),
-            context.QueryParsedBool("dryRun"),
+            isDryRun,
             context.RequestAborted
         );
         await context.WriteJsonAsync(
@@ -36,15 +37,17 @@ internal static class RebalanceEndpoint
             {
                 Moves =
                 [
-                    .. moves.Select(move => new TaskMove
+                    .. forecast.Moves.Select(move => new TaskMove
                     {
                         TaskID = move.Task.Id,
                         Slot = move.Task.Slot,
                         From = move.Task.NodeId,
                         To = move.ToNodeId,
+                        Waits = move.Waits,
                         ServiceName = move.Task.MakesRoom ? move.Task.ServiceName : null,
                     }),
                 ],
+                Warnings = isDryRun ? forecast.Warnings : null,
             },
             SwarmJson.Default.ServiceRebalanceResponse
         );

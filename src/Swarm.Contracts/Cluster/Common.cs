@@ -35,6 +35,9 @@ public sealed record ServiceCreateResponse
 public sealed record ServiceRebalanceResponse
 {
     public IReadOnlyList<TaskMove> Moves { get; init; } = [];
+
+    /// <summary>The sentences of a dry run on waits, data and outages, and on what it cannot say. A manager of 1.4 has none.</summary>
+    public IReadOnlyList<string>? Warnings { get; init; }
 }
 
 /// <summary>What a node removed when the whole cluster was pruned.</summary>
@@ -57,6 +60,9 @@ public sealed record TaskMove
     public ulong Slot { get; init; }
     public string From { get; init; } = "";
     public string To { get; init; } = "";
+
+    /// <summary>Whether the replacement would get no node, so that <see cref="To"/> is only the one that was planned.</summary>
+    public bool Waits { get; init; }
 
     /// <summary>Is set if the task makes room for another one, because it can then belong to any service.</summary>
     public string? ServiceName { get; init; }

@@ -61,11 +61,15 @@ public static class RebalanceCommand
                     move.ServiceName is { } service ? $"{service}.{move.Slot}" : $"{move.Slot}",
                     Units.ShortId(move.TaskID),
                     nodes.GetValueOrDefault(move.From, move.From),
-                    nodes.GetValueOrDefault(move.To, move.To)
+                    move.Waits ? "(waits)" : nodes.GetValueOrDefault(move.To, move.To)
                 );
             }
 
             table.Write(cli.Out);
+            foreach (var warning in result.Warnings ?? [])
+            {
+                await cli.Error.WriteLineAsync($"WARNING: {warning}");
+            }
         });
     }
 }
