@@ -151,5 +151,19 @@ public sealed class DryRunTests
         Assert.Contains("The cluster is changing already (web)", result.GetProperty("Warnings").GetRawText());
     }
 
-    private static string? LineOf(JsonElement result) => result.GetProperty("Lines")[0].GetString();
+    [Fact]
+    public async Task Line_of_a_task_that_waits_is_a_warning()
+    {
+        await using var host = await ClusterHost.StartManagerAsync();
+        const string body = """
+            {"CreateServices":[{"Name":"web",
+            "TaskTemplate":{"Placement":{"Constraints":["node.hostname==none"]},"ContainerSpec":{"Image":"busybox"}}}]}
+            """;
+
+        var line = Assert.Single((await host.PostAsync(Route, body)).GetProperty("Lines").EnumerateArray());
+
+        Assert.True(line.GetProperty("IsWarning").GetBoolean());
+    }
+
+    private static string? LineOf(JsonElement result) => result.GetProperty("Lines")[0].GetProperty("Text").GetString();
 }

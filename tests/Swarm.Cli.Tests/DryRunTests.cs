@@ -4,7 +4,9 @@ namespace Swarm.Cli.Tests;
 
 public sealed class DryRunTests : CommandTest
 {
-    private const string Result = """{"Tasks":[],"Data":[],"Outages":[],"Lines":["web.2 would start on w1"],"Warnings":["unsure"]}""";
+    private const string Result = """
+        {"Tasks":[],"Data":[],"Outages":[],"Lines":[{"Text":"web.2 would start on w1","IsWarning":false}],"Warnings":["unsure"]}
+        """;
 
     /// <summary>Serves as a service and as a node.</summary>
     private const string Found = """

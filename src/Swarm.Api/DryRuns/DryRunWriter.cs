@@ -12,7 +12,7 @@ internal static class DryRunWriter
             [.. forecast.Slots.Select(TaskOf)],
             [.. forecast.Data.Select(DataOf)],
             [.. forecast.Outages.Select(outage => new DryRunOutage(outage.Service, outage.Lasts, outage.IsCertain))],
-            [.. new ForecastText(before).LinesOf(forecast).Select(line => line.Text)],
+            [.. new ForecastText(before).LinesOf(forecast).Select(line => new DryRunLine(line.Text, line.IsWarning))],
             [.. warnings.Concat(forecast.Caveats).Distinct()]
         );
 

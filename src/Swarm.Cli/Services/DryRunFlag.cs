@@ -14,14 +14,15 @@ internal sealed class DryRunFlag(FlagSet flags)
     public static async Task<int> ShowAsync(Invocation call, DryRunRequest request, string? credentials = null)
     {
         var result = await call.Session.Engine.DryRunAsync(request, call.Cancellation, credentials);
+        foreach (var line in result.Lines)
+        {
+            await call.Session.Out.WriteLineAsync(line.Text);
+        }
+
+        // They come last, where a terminal still shows them after a long list.
         foreach (var warning in result.Warnings)
         {
             call.Session.Warn(warning);
-        }
-
-        foreach (var line in result.Lines)
-        {
-            await call.Session.Out.WriteLineAsync(line);
         }
 
         return 0;

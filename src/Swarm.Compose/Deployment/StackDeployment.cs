@@ -93,16 +93,17 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
             return;
         }
 
+        // The lines of the services have said already that nothing happens.
+        if (forecast is not { Tasks: [], Data: [], Outages: [] })
+        {
+            forecast.Lines.Where(line => !line.IsWarning).Select(line => line.Text).ToList().ForEach(_output.Say);
+            forecast.Lines.Where(line => line.IsWarning).Select(line => line.Text).ToList().ForEach(_output.Warn);
+        }
+
         forecast.Warnings.ToList().ForEach(_output.Warn);
         if (plan.Stack.Builds.Count > 0 && plan.Deployed.Count > 0)
         {
             _output.Warn("the dry run builds nothing, so it leaves out the tasks that only a new build would replace");
-        }
-
-        // The lines of the services have said already that nothing happens.
-        if (forecast is not { Tasks: [], Data: [], Outages: [] })
-        {
-            forecast.Lines.ToList().ForEach(_output.Say);
         }
     }
 

@@ -28,7 +28,10 @@ public sealed record TriedNodeRemoval(string? ID, bool Force);
 /// <summary>What a change would do, once the cluster has come to rest.</summary>
 /// <param name="Lines">The other fields as sentences, of which there is at least one.</param>
 /// <param name="Warnings">Those that the requests would get, and what the dry run cannot say.</param>
-public sealed record DryRunResult(DryRunTask[] Tasks, DryRunData[] Data, DryRunOutage[] Outages, string[] Lines, string[] Warnings);
+public sealed record DryRunResult(DryRunTask[] Tasks, DryRunData[] Data, DryRunOutage[] Outages, DryRunLine[] Lines, string[] Warnings);
+
+/// <param name="IsWarning">Whether it tells of a task that waits, of data that stays behind, or of an outage.</param>
+public sealed record DryRunLine(string Text, bool IsWarning);
 
 /// <param name="Slot">0 for a task of a global service.</param>
 /// <param name="Action">"start", "replace", "move", "stop" or "wait".</param>

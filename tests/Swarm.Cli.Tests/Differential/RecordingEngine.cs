@@ -156,7 +156,7 @@ internal static partial class RecordingEngine
         path switch
         {
             ["swarm", "stacks", _, "rollback"] => $$"""{"Deployment":{{Deployment}},"Warnings":[]}""",
-            ["swarm", "dry-run"] => """{"Tasks":[],"Data":[],"Outages":[],"Lines":["none"],"Warnings":[]}""",
+            ["swarm", "dry-run"] => """{"Tasks":[],"Data":[],"Outages":[],"Lines":[{"Text":"none"}],"Warnings":[]}""",
             ["swarm", "stack", "check"] => """{"Refusals":[],"Services":[]}""",
             ["networks", "nowhere"] => null,
             ["swarm", "init"] => "\"id-node\"",
