@@ -165,5 +165,22 @@ public sealed class DryRunTests
         Assert.True(line.GetProperty("IsWarning").GetBoolean());
     }
 
+    [Fact]
+    public async Task Demotion_says_what_it_has_not_checked()
+    {
+        await using var host = await ClusterHost.StartManagerAsync();
+        var manager = new Node
+        {
+            Id = "m2",
+            Role = NodeRole.Manager,
+            Spec = new() { Role = NodeRole.Manager },
+        };
+        await host.CommitAsync(all => all.Create(manager));
+
+        var result = await host.PostAsync(Route, "{\"UpdateNodes\":[{\"ID\":\"m2\",\"Spec\":" + Demoted + "}]}");
+
+        Assert.Contains("is refused if no other takes them", result.GetProperty("Warnings").GetRawText());
+    }
+
     private static string? LineOf(JsonElement result) => result.GetProperty("Lines")[0].GetProperty("Text").GetString();
 }

@@ -20,6 +20,12 @@ namespace Swarm.Api.DryRuns;
 /// </summary>
 internal static class DryRunEndpoint
 {
+    private const string OfDemotion =
+        "A real demotion first copies the images and sent files that only this manager has, and is refused if no other takes them.";
+
+    private const string OfLeavingVolumes =
+        "A real removal first waits up to a minute for the volumes that are leaving the node. The dry run assumes that none arrives.";
+
     internal static void Map(IEndpointRouteBuilder routes, ManagerAccess access, INetworkCatalog networks) =>
         routes.MapPost("/swarm/dry-run", context => RespondAsync(context, access, networks));
 
@@ -86,10 +92,16 @@ internal static class DryRunEndpoint
     /// <returns>The warnings.</returns>
     private static async Task<List<string>> ChangeNodesAsync(DryRunRequest asked, ManagerAccess trial, CancellationToken cancellation)
     {
+        List<string> warnings = [];
         foreach (var update in Each(asked.UpdateNodes))
         {
             var wanted = NodeMapping.Read(update.Spec ?? new NodeSpec());
             var node = trial.Store.View.Node(update.ID ?? "");
+            if (node.Spec.Role == Model.NodeRole.Manager && wanted.Role == Model.NodeRole.Worker)
+            {
+                warnings.Add(OfDemotion);
+            }
+
             await trial.Nodes.UpdateAsync(node.Id, node.Meta.Version, wanted, cancellation);
             if (wanted.Role != node.Role)
             {
@@ -98,10 +110,14 @@ internal static class DryRunEndpoint
             }
         }
 
-        List<string> warnings = [];
         foreach (var removal in Each(asked.RemoveNodes))
         {
             var node = trial.Store.View.Node(removal.ID ?? "");
+            if (removal.Force && Departures.HasLeavingVolumes(trial.Store.View, node.Id))
+            {
+                warnings.Add(OfLeavingVolumes);
+            }
+
             warnings.AddRange(Departures.WarningsOf(trial.Store.View, node.Id));
             await trial.Nodes.RemoveAsync(node.Id, removal.Force, cancellation);
         }

@@ -61,13 +61,11 @@ public static class Departures
     }
 
     /// <summary>Waits for the moves away from a node that is about to be removed.</summary>
-    public static async Task WaitAsync(IObjectStore store, string nodeId, TimeProvider time, CancellationToken cancellation)
-    {
-        await store.WaitUntilAsync(IsFree, RemovalPatience, time, cancellation);
+    public static Task WaitAsync(IObjectStore store, string nodeId, TimeProvider time, CancellationToken cancellation) =>
+        store.WaitUntilAsync(view => !HasLeavingVolumes(view, nodeId), RemovalPatience, time, cancellation);
 
-        bool IsFree(StoreView view) =>
-            UsedVolumes(new DataInventory(view), view.Now).All(volume => volume.NodeId != nodeId || !volume.IsLeaving);
-    }
+    public static bool HasLeavingVolumes(StoreView view, string nodeId) =>
+        UsedVolumes(new DataInventory(view), view.Now).Any(volume => volume.NodeId == nodeId && volume.IsLeaving);
 
     /// <summary>Waits until a node that was just demoted has left the Raft group. If it was the leader, that takes an election.</summary>
     public static Task WaitForDemotionAsync(IObjectStore store, string nodeId, TimeProvider time, CancellationToken cancellation) =>
