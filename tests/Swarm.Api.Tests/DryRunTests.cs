@@ -182,5 +182,15 @@ public sealed class DryRunTests
         Assert.Contains("is refused if no other takes them", result.GetProperty("Warnings").GetRawText());
     }
 
+    [Fact]
+    public void Forecast_of_a_stack_has_the_options_of_its_deployment()
+    {
+        var steps = new Swarm.Api.Wire.StackSteps(null, null, null, null, null) { StopJobs = true, RollbackOnFailure = true };
+
+        var release = Swarm.Api.Stacks.DeploymentEndpoints.ReleaseOf("shop", [], Swarm.Api.Stacks.StackRehearsal.RequestOf(steps));
+
+        Assert.Equal((true, true), (release.StopsJobs, release.RollsBackOnFailure));
+    }
+
     private static string? LineOf(JsonElement result) => result.GetProperty("Lines")[0].GetProperty("Text").GetString();
 }

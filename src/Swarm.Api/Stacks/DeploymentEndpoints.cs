@@ -38,6 +38,17 @@ internal static class DeploymentEndpoints
         routes.MapPost("/swarm/stacks/{name}/rollback", context => RollBackAsync(context, access));
     }
 
+    internal static StackRelease ReleaseOf(string stack, IReadOnlyList<Model.ServiceSpec> specs, DeployRequest asked) =>
+        new(stack, specs)
+        {
+            Removed = [.. asked.Removed?.OfType<string>() ?? []],
+            InTheWay = [.. (asked.InTheWay ?? []).Intersect(asked.Removed ?? []).OfType<string>()],
+            Message = asked.Message ?? "",
+            StopsJobs = asked.StopJobs,
+            RollsBackOnFailure = asked.RollbackOnFailure,
+            AllowsRejected = asked.AllowRejected,
+        };
+
     private static Model.Deployment Find(StoreView view, HttpContext context)
     {
         var (stack, text) = (context.RouteString("name"), context.RouteString("number"));
@@ -74,15 +85,7 @@ internal static class DeploymentEndpoints
             warnings.AddRange((own ?? []).Select(warning => $"{spec.Annotations.Name}: {warning}"));
         }
 
-        var release = new StackRelease(stack, specs)
-        {
-            Removed = [.. asked.Removed?.OfType<string>() ?? []],
-            InTheWay = [.. (asked.InTheWay ?? []).Intersect(asked.Removed ?? []).OfType<string>()],
-            Message = asked.Message ?? "",
-            StopsJobs = asked.StopJobs,
-            RollsBackOnFailure = asked.RollbackOnFailure,
-            AllowsRejected = asked.AllowRejected,
-        };
+        var release = ReleaseOf(stack, specs, asked);
         var control = access
             .ServicesWith(name => NetworkEndpoints.FindName(networks, name))
             .For(ApiClient.Describe(context).Who)

@@ -68,17 +68,19 @@ internal sealed class StackRehearsal(ManagerAccess copy, INetworkCatalog network
             specs.Add(await ReadAsync(service, copy.Store.View));
         }
 
-        var release = new StackRelease(steps.Used?.Stack ?? "", specs)
-        {
-            Removed = [.. (steps.Used?.Removed ?? []).OfType<string>()],
-            InTheWay = [.. (steps.Removed ?? []).OfType<string>()],
-            StopsJobs = steps.StopJobs,
-
-            // The check has marked rejected images, and the client knows which of them a build replaces.
-            AllowsRejected = true,
-        };
+        var release = DeploymentEndpoints.ReleaseOf(steps.Used?.Stack ?? "", specs, RequestOf(steps));
         await copy.ServicesWith(name => NetworkEndpoints.FindName(networks, name)).Deployments.DeployAsync(release, cancellation);
     }
+
+    /// <summary>Returns the options that the real request would have.</summary>
+    internal static DeployRequest RequestOf(StackSteps steps) =>
+        new(Services: null, steps.Used?.Removed, InTheWay: steps.Removed, Message: null, steps.StopJobs)
+        {
+            RollbackOnFailure = steps.RollbackOnFailure,
+
+            // The check has marked rejected images, and the client knows which of them a build replaces.
+            AllowRejected = true,
+        };
 
     private async Task CreateObjectsAsync(StackSteps steps)
     {

@@ -74,7 +74,8 @@ public sealed class StackDeployment(EngineClient client, Stack stack, DeployOpti
     public async Task DescribeAsync(CancellationToken cancellation)
     {
         var history = await HistoryAsync(cancellation);
-        var plan = (await StackPlan.MakeAsync(client, stack, options, cancellation)) with { DryRun = Request };
+        var plan = await StackPlan.MakeAsync(client, stack, options, cancellation);
+        plan = plan with { DryRun = (Request.StopJobs, Request.RollbackOnFailure) };
         var check = (await plan.CheckAsync(client, SpecsOf(plan, history), cancellation)).Check
             ?? throw new ComposeException("this engine cannot do a dry run: that needs Swarm's daemon");
         RefuseRejected(check, plan.Stack, areBuilt: false);

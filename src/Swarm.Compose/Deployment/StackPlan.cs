@@ -25,7 +25,7 @@ internal sealed record StackPlan(
     internal required List<string> Warnings { get; init; }
 
     /// <summary>The user's options if this is a dry run, whose check also asks what would happen to the tasks.</summary>
-    internal DeployRequest? DryRun { get; init; }
+    internal (bool StopJobs, bool RollbackOnFailure)? DryRun { get; init; }
 
     /// <summary>The deployed services that are no longer in the compose files.</summary>
     internal IEnumerable<Service> Departed => Deployed.Where(one => !Stack.Services.Any(service => service.Name == one.Spec!.Name));
@@ -99,6 +99,7 @@ internal sealed record StackPlan(
             Used = new(Stack.Name, Secrets.Names, Configs.Names, Prunes, [.. Removed.Select(service => service.ID)]),
             WantsForecast = DryRun is not null,
             StopJobs = DryRun?.StopJobs == true,
+            RollbackOnFailure = DryRun?.RollbackOnFailure == true,
         };
         var check = await client.CheckStackAsync(steps, cancellation);
         if (check is not { Refusals: [] } && inTheWay.Count < Removed.Count())

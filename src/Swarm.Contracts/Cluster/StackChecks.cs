@@ -91,6 +91,9 @@ public sealed record StackSteps(
 
     /// <summary>Whether the deployment stops running jobs, which only the forecast needs.</summary>
     public bool StopJobs { get; init; }
+
+    /// <summary>Whether the managers undo the deployment if it fails, which only the forecast needs.</summary>
+    public bool RollbackOnFailure { get; init; }
 }
 
 /// <summary>The names of the secrets and configs that a deployment uses.</summary>
