@@ -15,12 +15,13 @@ public sealed class RunImageTests : IAsyncLifetime, IOutsideRegistries
     private static readonly string Digest = "sha256:" + new string('a', 64);
 
     private readonly List<string> _shownCredentials = [];
+    private readonly NoImages _own = new();
     private ClusterHost _host = null!;
 
     public async ValueTask InitializeAsync()
     {
         _host = await ClusterHost.StartManagerAsync();
-        var tags = new TagRecorder(_host.Store, null!, TimeProvider.System, _host.Node.State.NodeId, new NoImages());
+        var tags = new TagRecorder(_host.Store, null!, TimeProvider.System, _host.Node.State.NodeId, _own);
         _host.Node.Tasks = new NodeTaskAccess(_host.Store, null!, TimeProvider.System, tags);
         _host.Node.Follower = new ImageFollower(_host.Store, _host.Node.Tasks.Images, this, TimeProvider.System);
         Platform[] platforms = [new() { Os = "linux", Architecture = "arm64" }];
@@ -96,6 +97,18 @@ public sealed class RunImageTests : IAsyncLifetime, IOutsideRegistries
         Assert.Equal([shown], _shownCredentials);
     }
 
+    [Fact]
+    public async Task Dry_run_records_no_tag()
+    {
+        _own.Unrecorded["app:2"] = 1;
+        var index = _host.Store.View.Index;
+        const string body = """{"CreateServices":[{"Name":"new","TaskTemplate":{"ContainerSpec":{"Image":"app:2"}}}]}""";
+
+        await _host.PostAsync("/swarm/dry-run", body);
+
+        Assert.Equal(index, _host.Store.View.Index);
+    }
+
     Task<string> IOutsideRegistries.DigestOfAsync(string tag, string auth, CancellationToken cancellation)
     {
         _shownCredentials.Add(auth);
@@ -122,7 +135,9 @@ public sealed class RunImageTests : IAsyncLifetime, IOutsideRegistries
     {
         public long Version => 0;
 
-        public IReadOnlyDictionary<string, long> UnrecordedTags { get; } = new Dictionary<string, long>();
+        internal Dictionary<string, long> Unrecorded { get; } = [];
+
+        public IReadOnlyDictionary<string, long> UnrecordedTags => Unrecorded;
 
         public FindImageResponse Find(string reference) => new();
 

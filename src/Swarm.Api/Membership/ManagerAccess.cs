@@ -99,7 +99,7 @@ public sealed class ManagerAccess(
     internal ManagerAccess ForDeployment() => new(node, ids, time, newToken, roots) { Images = Images?.ForDeployment() };
 
     /// <summary>Returns an access whose changes go to a copy of the cluster's state, and which stores no image.</summary>
-    internal ManagerAccess On(IObjectStore copy) => new(node, ids, time, newToken, roots) { Copy = copy, Images = Images };
+    internal ManagerAccess On(IObjectStore copy) => new(node, ids, time, newToken, roots) { Copy = copy, Images = Images?.ForDryRun() };
 
     /// <summary>Like <see cref="On"/>, for a deployment whose builds may be yet to come.</summary>
     internal ManagerAccess RehearsingOn(IObjectStore copy) =>

@@ -25,10 +25,21 @@ public sealed class ClusterImages(IObjectStore store, INodeWorkClient client, Ti
 
     private bool IsRehearsal { get; init; }
 
+    /// <summary>Whether a tag that this manager has yet to record stays unrecorded.</summary>
+    private bool IsReadOnly { get; init; }
+
+    /// <summary>Returns an instance that writes nothing to the store.</summary>
+    public ClusterImages ForDryRun() => new(store, client, time, recorder) { IsReadOnly = true };
+
     /// <summary>Returns an instance for one request, which resolves each tag once and refuses a build that is gone.</summary>
     /// <param name="isRehearsal">Whether nothing is changed, and the stack's builds may be yet to come.</param>
     public ClusterImages ForDeployment(bool isRehearsal = false) =>
-        new(store, client, time, recorder) { Resolved = [], IsRehearsal = isRehearsal };
+        new(store, client, time, recorder)
+        {
+            Resolved = [],
+            IsRehearsal = isRehearsal,
+            IsReadOnly = isRehearsal,
+        };
 
     /// <inheritdoc/>
     public async Task<FindHoldersResponse> FindHoldersAsync(NodeIdentity caller, FindHoldersRequest request, CancellationToken cancellation)
@@ -121,12 +132,20 @@ public sealed class ClusterImages(IObjectStore store, INodeWorkClient client, Ti
         }
 
         await store.ReadAsync(cancellation);
-        if (recorder?.Own.UnrecordedTags.ContainsKey(name) == true && await recorder.RecordAsync(cancellation) is { } unrecorded)
+        var isUnrecorded = recorder?.Own.UnrecordedTags.ContainsKey(name) == true;
+        if (isUnrecorded && !IsReadOnly && await recorder!.RecordAsync(cancellation) is { } unrecorded)
         {
             throw new ControlException(503, unrecorded);
         }
 
         var meaning = await new TagResolver(store, _search).ResolveAsync(tag, cancellation);
+        var lacksRecord = isUnrecorded && IsReadOnly && meaning.Source != TagSource.Registry;
+        if (lacksRecord && recorder!.Own.Find(name) is { Reference.Length: > 0, IsFromRegistry: false } own)
+        {
+            var platform = new Platform { Os = own.Os, Architecture = own.Architecture };
+            meaning = new(TagSource.Record, $"{name}@{DataInventory.DigestOf(own.Reference)}", platform);
+        }
+
         Resolved?.Add(name, meaning);
         return meaning;
     }
