@@ -76,7 +76,7 @@ internal sealed class ActionForms(IObjectStore store, ClusterActions actions, Pl
         }
         catch (Exception e) when (e is ControlException or NoLeaderException)
         {
-            return e.Message.Split(" desc = ", 2)[^1];
+            return (e as ControlException)?.Reason ?? e.Message;
         }
     }
 

@@ -147,11 +147,7 @@ public sealed class ManagerAccess(
         node.Tasks?.Handover?.RunAsync(manager, cancellation) ?? Task.CompletedTask;
 
     /// <inheritdoc cref="ImageFollower.PrepareAsync"/>
-    internal Task<(ServiceSpec Spec, string? Warning)> PrepareAsync(
-        ServiceSpec spec,
-        ServiceSpec? before,
-        CancellationToken cancellation
-    )
+    internal Task<(ServiceSpec Spec, string? Warning)> PrepareAsync(ServiceSpec spec, ServiceSpec? before, CancellationToken cancellation)
     {
         // A registry must not see the password of another.
         var isSameRegistry = before is not null && RegistryOf(before) == RegistryOf(spec);

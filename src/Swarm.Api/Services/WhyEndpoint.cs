@@ -20,8 +20,7 @@ internal static class WhyEndpoint
         var all = await access.Plans.ExplainAsync(view, view.Service(context.RouteString("id")), context.RequestAborted);
         IReadOnlyList<TaskExplanation> explanations =
         [
-            .. from found in all
-            select new TaskExplanation(found.Tasks, found.Node, found.Text, found.Lacks, found.Remedies),
+            .. from found in all select new TaskExplanation(found.Tasks, found.Node, found.Text, found.Lacks, found.Remedies),
         ];
         await context.WriteJsonAsync(explanations, ExplanationJson.Default.IReadOnlyListTaskExplanation);
     }

@@ -1,3 +1,5 @@
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Scheduling.Explanations;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -11,7 +13,9 @@ public sealed record ForecastLine(string Text, bool IsWarning);
 public sealed class ForecastText(StoreView before)
 {
     /// <summary>Beyond this number, tasks and nodes are counted instead of named, and the sentences for a service become one.</summary>
-    private const int MaxNamed = 5;
+    private const int MaxNamed = NameList.MaxNamed;
+
+    private readonly VolumeMap _map = new(before);
 
     /// <summary>Returns at least one line. The warnings come last, where a terminal still shows them after a long list.</summary>
     public IReadOnlyList<ForecastLine> LinesOf(Forecast forecast)
@@ -42,8 +46,8 @@ public sealed class ForecastText(StoreView before)
     {
         var parts = alike
             .GroupBy(nodesOf)
-            .OrderBy(part => NameOf(part.Key.From), StringComparer.Ordinal)
-            .ThenBy(part => NameOf(part.Key.To), StringComparer.Ordinal)
+            .OrderBy(part => _map.NameOfNode(part.Key.From), StringComparer.Ordinal)
+            .ThenBy(part => _map.NameOfNode(part.Key.To), StringComparer.Ordinal)
             .Select(part => part.ToList())
             .ToList();
         return parts.Count <= MaxNamed ? parts : [alike.ToList()];
@@ -72,7 +76,7 @@ public sealed class ForecastText(StoreView before)
     {
         var (source, target) = (NodesOf(data.Select(item => item.FromNodeId)), NodesOf(data.Select(item => item.ToNodeId)));
         var names = data.Select(item => item.Name).Distinct().ToList();
-        var named = ListOf(names.Count > MaxNamed ? [.. names.Take(MaxNamed), $"{names.Count - MaxNamed} more"] : names);
+        var named = NameList.Of(names.Count > MaxNamed ? [.. names.Take(MaxNamed), $"{names.Count - MaxNamed} more"] : names);
         var service = data[0].Service;
         return data[0].Fate == DataFate.Moves
             ? new($"Data of {service} would move from {source} to {target}: {named}", IsWarning: false)
@@ -92,17 +96,12 @@ public sealed class ForecastText(StoreView before)
         {
             [{ Slot: 0 } only] => $"A task of {only.Service}",
             [{ Slot: 0 }, ..] or { Count: > MaxNamed } => $"{slots.Count} tasks of {slots[0].Service}",
-            _ => ListOf([.. slots.Select(slot => $"{slot.Service}.{slot.Slot}")]),
+            _ => NameList.Of([.. slots.Select(slot => $"{slot.Service}.{slot.Slot}")]),
         };
-
-    private static string ListOf(List<string> words) =>
-        words.Count > 1 ? $"{string.Join(", ", words.SkipLast(1))} and {words[^1]}" : words[0];
 
     private string NodesOf(IEnumerable<string> ids)
     {
-        var names = ids.Distinct().Select(NameOf).Order(StringComparer.Ordinal).ToList();
-        return names.Count > MaxNamed ? $"{names.Count} nodes" : ListOf(names);
+        var names = ids.Distinct().Select(_map.NameOfNode).Order(StringComparer.Ordinal).ToList();
+        return names.Count > MaxNamed ? $"{names.Count} nodes" : NameList.Of(names);
     }
-
-    private string NameOf(string nodeId) => before.Nodes.Find(nodeId)?.Description.Hostname is { Length: > 0 } name ? name : nodeId;
 }

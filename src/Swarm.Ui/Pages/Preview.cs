@@ -24,7 +24,7 @@ internal sealed record Preview(Html Text, string Digest)
         catch (ControlException refusal)
         {
             // The action itself gets the same refusal.
-            return new(ParagraphOf(new(refusal.Message.Split(" desc = ", 2)[^1], IsWarning: true)), "");
+            return new(ParagraphOf(new(refusal.Reason, IsWarning: true)), "");
         }
     }
 

@@ -264,7 +264,13 @@ public sealed class WaitingExplanationTests
     {
         var labels = new Annotations().Labels.Add(ProjectLabels.Node, "gone");
         var task = new TaskSpec { Placement = new() { Constraints = ["node.hostname==gone"] } };
-        _cluster.Create(new ServiceSpec { Annotations = new() { Labels = labels }, Task = task });
+        _cluster.Create(
+            new ServiceSpec
+            {
+                Annotations = new() { Labels = labels },
+                Task = task,
+            }
+        );
 
         var remedy = Assert.Single(_cluster.Waiting.Remedies);
         Assert.Equal("A task would fit on a if you move the project with `swarm stack deploy --node a`", remedy);

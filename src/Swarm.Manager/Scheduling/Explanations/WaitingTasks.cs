@@ -8,9 +8,6 @@ namespace Swarm.Manager.Scheduling.Explanations;
 /// <summary>Explains the tasks that have no node. Those that are alike share one explanation.</summary>
 internal sealed class WaitingTasks(StoreView view)
 {
-    /// <summary>Beyond this number, tasks and nodes are counted instead of named.</summary>
-    private const int MaxNamed = 5;
-
     /// <summary>The nodes are examined for this many kinds of tasks. Each task with data is a kind of its own.</summary>
     private const int MaxExamined = 20;
 
@@ -26,12 +23,7 @@ internal sealed class WaitingTasks(StoreView view)
             .Select((alike, index) => ExplainAlike(alike.Key, alike.ToList(), isExamined: index < MaxExamined));
 
     private static string ListOf(List<string> names, string noun) =>
-        names.Count switch
-        {
-            1 => names[0],
-            <= MaxNamed => $"{string.Join(", ", names.SkipLast(1))} and {names[^1]}",
-            _ => $"{names[0]} and {names.Count - 1} other {noun}",
-        };
+        names.Count <= NameList.MaxNamed ? NameList.Of(names) : $"{names[0]} and {names.Count - 1} other {noun}";
 
     private static IEnumerable<string> LinesOf(List<NodeVerdict> nodes) =>
         nodes
