@@ -139,6 +139,20 @@ public sealed class ExactnessTests : DeploymentTest
     }
 
     [Fact]
+    public void Failed_repair_is_undone_if_it_has_repaired_nothing_else()
+    {
+        Release(new StackRelease(Shop.Name, [Alone("image:1")]));
+        Release(new StackRelease(Shop.Name, [Alone(SimulatedImages.Crashing)]));
+        Run(60);
+
+        Release(UndoingItself([Operator.WithLabel(Alone(SimulatedImages.Crashing), "attempt", "2")]));
+
+        Assert.Equal(DeploymentKind.Rollback, History[^1].Kind);
+
+        static ServiceSpec Alone(string image) => Shop.Spec(Uploads, image, dependency: null) with { Replicas = 1, Update = new() };
+    }
+
+    [Fact]
     public void Service_that_only_lacks_a_replica_is_no_excuse()
     {
         Release(new StackRelease(Shop.Name, [Crowded("image:1")]));

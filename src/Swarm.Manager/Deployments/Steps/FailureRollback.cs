@@ -12,7 +12,9 @@ internal sealed record FailureRollback(Deployment? Rollback, string Obstacle)
     {
         var failed = draft.Deployment;
         var culprits = failed.Steps.Where(step => step.IsCulprit).ToList();
-        if (culprits.Count > 0 && culprits.TrueForAll(step => step.IsExcused))
+        var isExcused = culprits.Count > 0 && culprits.TrueForAll(step => step.IsExcused);
+        var hasUpdatedOthers = failed.Steps.Any(step => step is { Action: StepAction.Apply, State: StepState.Done, IsJob: false });
+        if (isExcused && hasUpdatedOthers)
         {
             return new(null, "the failure is due to a service that was already down");
         }
