@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Swarm.Cli.Tests;
 
-/// <summary>Runs commands that never end, because the service gets no task.</summary>
+/// <summary>Runs commands that wait for a service which never gets a running task.</summary>
 public sealed class WaitingOutputTests
 {
     private const string Service = """
@@ -42,5 +42,33 @@ public sealed class WaitingOutputTests
             await interrupt.CancelAsync();
             await running;
         }
+    }
+
+    [Fact]
+    public async Task Failed_check_in_an_update_is_not_blamed_on_missing_peers()
+    {
+        const string service = """
+            {"ID":"id1","Version":{"Index":1},"UpdateStatus":{"State":"paused","Message":"update paused"},
+             "Spec":{"Name":"web","Mode":{"Replicated":{"Replicas":2}},
+             "TaskTemplate":{"Networks":[{"Target":"net"}],"ContainerSpec":{"Image":"busybox"}}}}
+            """;
+        const string tasks = """
+            [{"ID":"t1","Slot":1,"DesiredState":"shutdown","Status":{"State":"failed","Obstacle":"Unhealthy","Err":"unhealthy container"}}]
+            """;
+        await using var engine = await FakeEngine.StartAsync(context =>
+            context.Response.WriteAsync(context.Request.Path.Value!.EndsWith("/tasks", StringComparison.Ordinal) ? tasks : service)
+        );
+        using var errors = new MemoryStream();
+
+        await new CommandLine("swarm", []).RunAsync(
+            ["--config", "/nonexistent", "-H", engine.Client.Endpoint.Text, "service", "update", "--force", "web"],
+            new StandardStreams(Stream.Null, Stream.Null, errors),
+            TimeProvider.System,
+            TestContext.Current.CancellationToken
+        );
+
+        var text = System.Text.Encoding.UTF8.GetString(errors.ToArray());
+        Assert.Contains("update paused", text);
+        Assert.DoesNotContain("swarm.discovery", text);
     }
 }

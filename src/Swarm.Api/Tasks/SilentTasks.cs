@@ -28,12 +28,13 @@ internal static class SilentTasks
         && !view.TasksOfService(task.ServiceId).Any(other => other.PredecessorId == task.Id && other.DesiredState <= TaskState.Running);
 
     internal static TaskStatus StatusOf(StoreView view, SwarmTask task) =>
-        IsSilent(view, task)
-            ? task.Status with
-            {
-                Error = $"its node does not respond; it is kept if the node returns{(task.Slot > 0 ? " before a replacement runs" : "")}",
-            }
-            : task.Status;
+        IsSilent(view, task) ? task.Status with { Error = $"its node does not respond; {FateOf(task)}" } : task.Status;
+
+    /// <summary>Neither a job nor a global service replaces such a task.</summary>
+    private static string FateOf(SwarmTask task) =>
+        task is { Slot: > 0, JobIteration: null }
+            ? "it is kept if the node returns before a replacement runs"
+            : "it is kept if the node returns";
 
     private static bool IsSilent(StoreView view, SwarmTask task) =>
         task is { DesiredState: TaskState.Running, Status.State: <= TaskState.Running }

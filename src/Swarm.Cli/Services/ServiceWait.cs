@@ -179,10 +179,10 @@ internal sealed class ServiceWait(Session session)
             : verdict;
     }
 
-    /// <summary>The replicas of a clustered program may each wait for the others before they become healthy.</summary>
+    /// <summary>Replicas of a clustered program may wait for each other to become healthy. An update has the old ones.</summary>
     private static bool MayAwaitPeers(Service service, Progress progress) =>
         progress is { Done: 0, Wanted: > 1 }
-        && service.Spec is { TaskTemplate.Networks.Count: > 0 } spec
+        && service is { UpdateStatus: null, Spec: { TaskTemplate.Networks.Count: > 0 } spec }
         && spec.Labels?.ContainsKey(Model.DiscoveryLabel.Name) != true;
 
     private Task<Service> ServiceAsync(string id, CancellationToken cancellation) =>

@@ -223,7 +223,9 @@ public sealed class ClusterImages(IObjectStore store, INodeWorkClient client, Ti
 
         var here = recorder?.Own.Find(tag).Reference ?? "";
         var isOtherHere = meaning.Source != TagSource.Registry && here.Length > 0 && here != meaning.Image;
-        return isOtherHere ? $"{tag} means the image of another manager. To use this one's, run `swarm tag {tag} {tag}` here" : null;
+        return isOtherHere
+            ? $"{tag} means a later image, which another manager has. To go back to this one's, run `swarm tag {tag} {tag}` here"
+            : null;
     }
 
     /// <summary>Returns all ready managers if the cluster's registry has the content, because each of them can provide it.</summary>
