@@ -79,6 +79,7 @@ internal sealed class Backlog
         if (_sleeping.Count > 0)
         {
             WakeSleepers(commit, freed);
+            WakeSuccessors(commit);
         }
     }
 
@@ -126,6 +127,23 @@ internal sealed class Backlog
                 _sleeping.Remove(group);
             }
         }
+    }
+
+    /// <summary>A task that gets its node late has a place to pass on, which its waiting successor could not count on before.</summary>
+    private void WakeSuccessors(StoreCommit commit)
+    {
+        var placed = commit
+            .Changes.Where(change => WaitingGroup.Takes(change.Old as SwarmTask))
+            .Select(change => change.New)
+            .OfType<SwarmTask>()
+            .Where(task => task.Status.State == TaskState.Assigned)
+            .ToLookup(task => task.ServiceId, task => task.Id);
+        if (placed.Count > 0)
+        {
+            _due.UnionWith(_sleeping.Keys.Where(group => placed.Contains(group.Key.ServiceId) && FollowsAny(group)));
+        }
+
+        bool FollowsAny(WaitingGroup group) => group.Tasks.Select(task => task.PredecessorId).Intersect(placed[group.Key.ServiceId]).Any();
     }
 
     private void FollowTask(SwarmTask? old, SwarmTask? now)
