@@ -12,6 +12,10 @@ namespace Swarm.Manager.Migrations;
 /// <summary>Gives revisions and the record of an update to a service that an older manager has written. No task restarts for it.</summary>
 public static class OlderServices
 {
+    private static readonly TableIndex<SwarmTask> Unnumbered = new(task =>
+        task is { Revision: 0, DesiredState: <= TaskState.Running, JobIteration: null } ? [task.ServiceId] : []
+    );
+
     /// <summary>Stores what the service or its tasks lack, and returns whether there was anything.</summary>
     internal static bool Adopt(StoreView view, Service service, ChangeBatch batch)
     {
@@ -34,8 +38,8 @@ public static class OlderServices
             return true;
         }
 
-        var numbered = view.TasksOfService(service.Id)
-            .Where(task => task is { Revision: 0, DesiredState: <= TaskState.Running, JobIteration: null })
+        var numbered = view
+            .Tasks.In(Unnumbered)[service.Id]
             .Select(task => Numbered(view, service, task))
             .Where(task => task.Revision > 0)
             .ToList();

@@ -53,7 +53,8 @@ internal sealed class ReapingLoop : ControlLoop
             return;
         }
 
-        var ended = view.TasksOfService(key).Where(task => task.DesiredState > TaskState.Running && IsDeletable(view, task)).ToList();
+        var tasks = view.TasksOfService(key).ToList();
+        var ended = tasks.FindAll(task => task.DesiredState > TaskState.Running && IsDeletable(view, task));
         foreach (var task in ended.Where(task => task.DesiredState == TaskState.Remove || task.Status.State < TaskState.Assigned))
         {
             batch.Delete(task);
@@ -61,7 +62,7 @@ internal sealed class ReapingLoop : ControlLoop
 
         var service = view.Services.Find(key);
         var mode = service?.Spec.Mode ?? ServiceMode.Replicated;
-        var live = view.TasksOfService(key).Where(task => task.DesiredState <= TaskState.Running).Select(SlotOf).ToHashSet();
+        var live = tasks.Where(task => task.DesiredState <= TaskState.Running).Select(SlotOf).ToHashSet();
         var history = ended.Where(task =>
             task.DesiredState != TaskState.Remove && task.Status.State >= TaskState.Assigned && !IsCounted(service, task)
         );

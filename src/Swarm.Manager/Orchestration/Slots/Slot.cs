@@ -21,14 +21,13 @@ internal readonly record struct SlotKey(ulong Number, string NodeId) : IComparab
 /// <summary>The tasks of a slot, without those that are being removed.</summary>
 internal sealed class Slot
 {
-    private Slot(SlotKey key, IReadOnlyList<SwarmTask> tasks)
+    /// <summary>Each pass of the orchestrator builds all slots of its service, so the usual one with one live task is kept cheap.</summary>
+    private Slot(SlotKey key, SwarmTask[] tasks)
     {
-        (Key, Tasks) = (key, tasks);
-        Live = [.. tasks.Where(task => task.DesiredState <= TaskState.Running)];
-
-        // The age decides only for tasks of earlier versions, which name no predecessor.
-        Holder = Live.FirstOrDefault(task => !Live.Any(other => other.Id == task.PredecessorId));
-        Successor = Live.LastOrDefault(task => task.Id != Holder!.Id);
+        Array.Sort(tasks, ByAge);
+        var live = Array.FindAll(tasks, task => task.DesiredState <= TaskState.Running);
+        (Key, Tasks, Live) = (key, tasks, live);
+        (Holder, Successor) = live is [var only] ? (only, null) : RolesIn(live);
     }
 
     internal SlotKey Key { get; }
@@ -53,17 +52,27 @@ internal sealed class Slot
     /// <summary>The last task that has ended by itself.</summary>
     internal SwarmTask? LastEnded => Holders.LastOrDefault(NodeHealth.EndedByItself);
 
-    internal static SortedDictionary<SlotKey, Slot> Of(StoreView view, Service service) =>
-        new(
-            view.TasksOfService(service.Id)
-                .Where(task => task.DesiredState != TaskState.Remove)
-                .GroupBy(task => SlotKey.Of(task, service.Spec.Mode))
-                .ToDictionary(
-                    slot => slot.Key,
-                    slot => new Slot(
-                        slot.Key,
-                        [.. slot.OrderBy(task => task.Meta.CreatedAt).ThenBy(task => task.Id, StringComparer.Ordinal)]
-                    )
-                )
-        );
+    internal static SortedDictionary<SlotKey, Slot> Of(StoreView view, Service service)
+    {
+        SortedDictionary<SlotKey, Slot> slots = [];
+        var tasks = view.TasksOfService(service.Id).Where(task => task.DesiredState != TaskState.Remove);
+        foreach (var slot in tasks.GroupBy(task => SlotKey.Of(task, service.Spec.Mode)))
+        {
+            slots.Add(slot.Key, new(slot.Key, slot.ToArray()));
+        }
+
+        return slots;
+    }
+
+    private static int ByAge(SwarmTask one, SwarmTask other) =>
+        one.Meta.CreatedAt != other.Meta.CreatedAt
+            ? one.Meta.CreatedAt.CompareTo(other.Meta.CreatedAt)
+            : string.CompareOrdinal(one.Id, other.Id);
+
+    /// <summary>The age decides only for tasks of earlier versions, which name no predecessor.</summary>
+    private static (SwarmTask? Holder, SwarmTask? Successor) RolesIn(SwarmTask[] live)
+    {
+        var holder = live.FirstOrDefault(task => !live.Any(other => other.Id == task.PredecessorId));
+        return (holder, live.LastOrDefault(task => task.Id != holder!.Id));
+    }
 }
