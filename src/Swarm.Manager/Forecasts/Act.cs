@@ -2,7 +2,6 @@ using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Forecasts.Rehearsals;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Orchestration.Slots;
-using Swarm.Manager.Scheduling.Filters;
 using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 using Swarm.Store;
@@ -11,7 +10,10 @@ namespace Swarm.Manager.Forecasts;
 
 internal enum ActKind
 {
-    /// <summary>A task gets one of several nodes, or a move gets its target.</summary>
+    /// <summary>The task's data gets a node to move to.</summary>
+    Moves,
+
+    /// <summary>A task gets one of several nodes.</summary>
     Chooses,
 
     /// <summary>A task gets the node of its slot or of its data.</summary>
@@ -27,16 +29,28 @@ internal enum ActKind
     Ends,
 }
 
-/// <summary>A step of a rehearsal that depends on what the nodes have, or changes it.</summary>
+/// <summary>
+/// A step of a rehearsal that reads what the nodes have, or changes it. Their load is the tasks of all services, which break ties. Their
+/// room is what reservations and host ports leave.
+/// </summary>
 /// <param name="Index">That of its commit.</param>
-internal sealed record Act(ActKind Kind, SwarmTask Task, long Index, bool IsLate)
+/// <param name="Overlaps">Whether the service may take its next step before this one has ended.</param>
+internal sealed record Act(ActKind Kind, SwarmTask Task, long Index, bool IsLate, bool Overlaps)
 {
-    /// <summary>Whether the service may take its next step before this one has ended.</summary>
-    internal bool Overlaps { get; private init; }
+    internal bool IsOfScheduler => Kind is ActKind.Chooses or ActKind.Returns or ActKind.Waits;
 
-    internal bool NeedsRoom => KeptPlaces.NeedsRoom(Task);
+    internal bool HasChoice => Kind is ActKind.Moves or ActKind.Chooses;
 
-    internal bool IsDecision => Kind is ActKind.Chooses or ActKind.Returns or ActKind.Waits;
+    internal bool ReadsLoad => Kind == ActKind.Moves || (Kind == ActKind.Chooses && IsTieBreak(Task.PlacementReason?.Criterion));
+
+    internal bool ReadsRoom => NeedsRoom && (IsOfScheduler || Kind == ActKind.Moves);
+
+    internal bool ChangesLoad => NeedsRoom || Kind != ActKind.Waits;
+
+    /// <summary>A task that returns has claimed its room before.</summary>
+    internal bool ChangesRoom => NeedsRoom && Kind != ActKind.Returns;
+
+    private bool NeedsRoom => KeptPlaces.NeedsRoom(Task);
 
     internal static IEnumerable<Act> In(Scene scene)
     {
@@ -45,23 +59,26 @@ internal sealed record Act(ActKind Kind, SwarmTask Task, long Index, bool IsLate
         {
             if (change is { Old: SwarmTask old, New: SwarmTask task } && KindOf(view, old, task) is { } kind)
             {
-                yield return new(kind, task, view.Index, scene.IsLate) { Overlaps = MayOverlap(view, kind, task) };
+                yield return new(kind, task, view.Index, scene.IsLate, MayOverlap(view, kind, task));
             }
             else if (change is { Old: ServiceVolume { Move: null }, New: ServiceVolume { Move: not null } volume })
             {
                 foreach (var user in new VolumeMap(view).UsersOf(volume))
                 {
-                    yield return new(ActKind.Chooses, KeptPlaces.WithPorts(view, user), view.Index, scene.IsLate);
+                    yield return new(ActKind.Moves, KeptPlaces.WithPorts(view, user), view.Index, scene.IsLate, Overlaps: false);
                 }
             }
         }
     }
 
+    private static bool IsTieBreak(PlacementCriterion? criterion) =>
+        criterion is PlacementCriterion.Load or PlacementCriterion.Tasks or PlacementCriterion.Tie;
+
     private static ActKind? KindOf(StoreView view, SwarmTask old, SwarmTask task)
     {
         if (old.Status.State < TaskState.Assigned)
         {
-            var isTied = old.NodeId.Length > 0 || HasDataOnItsNode(view, task);
+            var isTied = task.PlacementReason?.Criterion is PlacementCriterion.OwnNode or PlacementCriterion.Data;
             return task.Status switch
             {
                 { State: TaskState.Assigned } => isTied ? ActKind.Returns : ActKind.Chooses,
@@ -84,10 +101,6 @@ internal sealed record Act(ActKind Kind, SwarmTask Task, long Index, bool IsLate
         return old.DesiredState <= TaskState.Running && task.DesiredState > TaskState.Running ? ActKind.Leaves : null;
     }
 
-    private static bool HasDataOnItsNode(StoreView view, SwarmTask task) =>
-        BindHome.Of(view, task) is not null
-        || new VolumeMap(view).Of(task).Any(volume => volume.NodeId == task.NodeId && volume.FirstTaskId != task.Id);
-
     private static bool MayOverlap(StoreView view, ActKind kind, SwarmTask task)
     {
         if (view.Services.Find(task.ServiceId) is not { } service)
@@ -106,5 +119,6 @@ internal sealed record Act(ActKind Kind, SwarmTask Task, long Index, bool IsLate
 
     /// <summary>Returns whether the slot's next task starts only when this one has ended.</summary>
     private static bool IsAwaited(StoreView view, SwarmTask task) =>
-        view.TasksOfService(task.ServiceId).Any(next => next.Slot == task.Slot && next.DesiredState == TaskState.Ready);
+        task.DesiredState != TaskState.Remove
+        && view.TasksOfService(task.ServiceId).Any(next => next.Slot == task.Slot && next.DesiredState == TaskState.Ready);
 }

@@ -10,15 +10,14 @@ internal static class Caveats
 
     private const int MaxNamed = 3;
 
-    internal static IEnumerable<string> OfChanging(IEnumerable<string> services)
-    {
-        var names = services.Distinct().Order(StringComparer.Ordinal).ToList();
-        var named = string.Join(", ", names.Take(MaxNamed)) + (names.Count > MaxNamed ? $" and {names.Count - MaxNamed} more" : "");
-        if (names.Count > 0)
-        {
-            yield return $"The cluster is changing already ({named}). The list includes those changes, and the result may differ.";
-        }
-    }
+    internal static IEnumerable<string> OfChanging(IEnumerable<string> services) =>
+        About(services, named => $"The cluster is changing already ({named}). The list includes those changes, and the result may differ.");
+
+    /// <summary>Names the uncertain services that no line shows as such, like one whose waiting task may win a race for room.</summary>
+    internal static IEnumerable<string> OfRaces(Forecast forecast) =>
+        About(forecast.UncertainServices.Except(forecast.Slots.Where(slot => !slot.IsCertain).Select(slot => slot.Service)), named =>
+            $"Depending on timing, further tasks of {named} may start or move."
+        );
 
     /// <summary>An update that is given up may leave every task where it was, which must not look like a success.</summary>
     internal static IEnumerable<string> OfEnds(StoreView before, StoreView after)
@@ -33,6 +32,14 @@ internal static class Caveats
             where deployment.FailedAt is not null && before.Deployments.Find(deployment.Id)?.FailedAt is null
             select $"The deployment of {deployment.Stack} would fail: {deployment.Cause}";
         return ofServices.OfType<string>().Concat(ofStacks);
+    }
+
+    /// <summary>Returns one sentence, or none if there are no services.</summary>
+    private static IEnumerable<string> About(IEnumerable<string> services, Func<string, string> sentence)
+    {
+        var names = services.Distinct().Order(StringComparer.Ordinal).ToList();
+        var others = names.Count > MaxNamed ? $" and {names.Count - MaxNamed} more" : "";
+        return names.Count > 0 ? [sentence(string.Join(", ", names.Take(MaxNamed)) + others)] : [];
     }
 
     private static bool IsSame(ServiceUpdate update, ServiceUpdate? earlier) =>

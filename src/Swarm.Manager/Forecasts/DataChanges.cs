@@ -18,13 +18,13 @@ internal sealed class DataChanges(StoreView before)
             commit.Changes.Select(change => change.New).OfType<ServiceVolume>().Where(IsArriving).Select(volume => volume.Id)
         );
 
-    internal List<DataChange> Of(List<ChangedSlot> slots, StoreView after) =>
+    internal List<DataChange> Of(List<ChangedSlot> slots, StoreView after, Certainty certainty) =>
         [
             .. before
                 .Volumes.Where(volume => volume.NodeId.Length > 0 && volume.HasData())
-                .SelectMany(volume => OfRecord(volume, after))
+                .SelectMany(volume => OfRecord(volume, after, certainty))
                 .Concat(slots.SelectMany(slot => OfSlot(slot, after)))
-                .Distinct()
+                .DistinctBy(change => change with { IsCertain = true })
                 .OrderBy(change => change.Service, StringComparer.Ordinal)
                 .ThenBy(change => change.Name, StringComparer.Ordinal)
                 .ThenBy(change => change.FromNodeId, StringComparer.Ordinal),
@@ -35,7 +35,7 @@ internal sealed class DataChanges(StoreView before)
     private static string AnonymousAt(string target) => $"an anonymous volume at {target}";
 
     /// <summary>A volume with a record moves or is lost even if its service has no task at the moment.</summary>
-    private IEnumerable<DataChange> OfRecord(ServiceVolume volume, StoreView after)
+    private IEnumerable<DataChange> OfRecord(ServiceVolume volume, StoreView after, Certainty certainty)
     {
         var nodeId = after.Volumes.Find(volume.Id)?.NodeId ?? "";
         var hasLeft = nodeId != volume.NodeId;
@@ -43,10 +43,12 @@ internal sealed class DataChanges(StoreView before)
         var moves = hasLeft && _copied.Contains(volume.Id);
         var staysBehind = (hasLeft || losesNode) && !_map.IsUnwritten(volume);
         var name = volume.Anonymous is { } mount ? AnonymousAt(mount.Target) : $"volume {volume.Name}";
+        var (fate, target) = moves ? (DataFate.Moves, nodeId) : (DataFate.StaysBehind, "");
         return from user in moves || staysBehind ? _map.UsersOf(volume) : []
-            select moves
-                ? new DataChange(user.ServiceName, name, DataFate.Moves, volume.NodeId, nodeId)
-                : new DataChange(user.ServiceName, name, DataFate.StaysBehind, volume.NodeId, "");
+            select new DataChange(user.ServiceName, name, fate, volume.NodeId, target)
+            {
+                IsCertain = losesNode || certainty.Covers(user.ServiceId),
+            };
     }
 
     private IEnumerable<DataChange> OfSlot(ChangedSlot slot, StoreView after)
@@ -61,7 +63,8 @@ internal sealed class DataChanges(StoreView before)
         var names = (leavesNode ? OnNode(service, task, slot.Next, after) : []).Concat(
             leavesNode || getsNewContainer ? EndingWith(service, task) : []
         );
-        return names.Select(name => new DataChange(task.ServiceName, name, DataFate.StaysBehind, task.NodeId, ""));
+        return from name in names
+            select new DataChange(task.ServiceName, name, DataFate.StaysBehind, task.NodeId, "") { IsCertain = slot.Change.IsCertain };
     }
 
     /// <summary>Returns the task's volumes and paths that only its node has, and that do not follow it.</summary>

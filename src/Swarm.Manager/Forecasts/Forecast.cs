@@ -5,6 +5,9 @@ public sealed record Forecast(IReadOnlyList<SlotChange> Slots, IReadOnlyList<Dat
 {
     /// <summary>Sentences on what the forecast cannot say, as when the cluster is changing already.</summary>
     public IReadOnlyList<string> Caveats { get; init; } = [];
+
+    /// <summary>The services to which other things may happen than the lists say. For all others, the lists are complete.</summary>
+    public IReadOnlyList<string> UncertainServices { get; init; } = [];
 }
 
 public enum SlotAction
@@ -36,7 +39,7 @@ public sealed record SlotChange(string Service, ulong Slot, SlotAction Action, s
     /// <summary>Whether the present task keeps running while the next one waits.</summary>
     public bool KeepsRunning { get; init; }
 
-    /// <summary>False if the result depends on which of several containers starts or stops first.</summary>
+    /// <summary>False if the result depends on timing, such as which of several containers starts or stops first.</summary>
     public bool IsCertain { get; init; } = true;
 }
 
@@ -51,7 +54,11 @@ public enum DataFate
 
 /// <param name="Name">Words for a sentence, such as "volume db", "an anonymous volume at /data" or "/srv/uploads".</param>
 /// <param name="ToNodeId">Empty if the data stays behind.</param>
-public sealed record DataChange(string Service, string Name, DataFate Fate, string FromNodeId, string ToNodeId);
+public sealed record DataChange(string Service, string Name, DataFate Fate, string FromNodeId, string ToNodeId)
+{
+    /// <inheritdoc cref="SlotChange.IsCertain"/>
+    public bool IsCertain { get; init; } = true;
+}
 
 /// <summary>A service that has a running task now and is meant to have one afterwards, but has none for some time.</summary>
 /// <param name="Lasts">Whether it still has none when the cluster has come to rest.</param>

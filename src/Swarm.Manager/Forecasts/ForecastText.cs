@@ -26,7 +26,7 @@ public sealed class ForecastText(StoreView before)
             .GroupBy(slot => (slot.Service, slot.Action, slot.Reason, slot.KeepsRunning, slot.IsCertain, slot.FromNodeId.Length > 0))
             .SelectMany(alike => ByNodes(alike, slot => (slot.FromNodeId, slot.ToNodeId)))
             .Select(LineOf);
-        var ofData = data.GroupBy(item => (item.Service, item.Fate))
+        var ofData = data.GroupBy(item => (item.Service, item.Fate, item.IsCertain))
             .SelectMany(alike => ByNodes(alike, item => (item.FromNodeId, item.ToNodeId)))
             .Select(LineOf);
         var ofOutages = forecast.Outages.OrderBy(outage => outage.Service, StringComparer.Ordinal).Select(LineOf);
@@ -77,10 +77,10 @@ public sealed class ForecastText(StoreView before)
         var (source, target) = (NodesOf(data.Select(item => item.FromNodeId)), NodesOf(data.Select(item => item.ToNodeId)));
         var names = data.Select(item => item.Name).Distinct().ToList();
         var named = NameList.Of(names.Count > MaxNamed ? [.. names.Take(MaxNamed), $"{names.Count - MaxNamed} more"] : names);
-        var service = data[0].Service;
+        var subject = $"Data of {data[0].Service} {Would(data[0].IsCertain)}";
         return data[0].Fate == DataFate.Moves
-            ? new($"Data of {service} would move from {source} to {target}: {named}", IsWarning: false)
-            : new($"Data of {service} would stay behind on {source}, and no new task would get it: {named}", IsWarning: true);
+            ? new($"{subject} move from {source} to {target}: {named}", IsWarning: false)
+            : new($"{subject} stay behind on {source}, and no new task would get it: {named}", IsWarning: true);
     }
 
     private static ForecastLine LineOf(Outage outage)

@@ -7,8 +7,8 @@ namespace Swarm.Manager.Forecasts;
 /// <summary>Answers dry runs. It makes the request on a copy of the state, lets the real loops carry it out, and compares.</summary>
 public static class Forecaster
 {
-    /// <summary>The most records that the loops read in one dry run.</summary>
-    internal const long MaxWork = 20_000_000;
+    /// <summary>The most records that the loops read in one dry run. That takes a few seconds.</summary>
+    internal const long MaxWork = 1_000_000;
 
     /// <param name="change">
     /// Makes the request on the copy, and its exceptions pass through. The loops run only when it has returned, so it must not wait for
@@ -28,26 +28,33 @@ public static class Forecaster
         var start = rehearsal.Store.View;
         await change(rehearsal.Store);
 
-        var (races, outages, data) = (
-            new Races(start, rehearsal.Store.View),
-            new Outages(start, rehearsal.Store.View),
-            new DataChanges(start)
-        );
+        var races = new Races(start, rehearsal.Store.View);
+        var outages = new Outages(start, rehearsal.Store.View);
+        var data = new DataChanges(start);
         foreach (var scene in rehearsal.Play(maxWork, cancellation))
         {
             races.Observe(scene);
-            outages.Observe(scene.Commit);
+            outages.Observe(scene);
             data.Observe(scene.Commit);
         }
 
         var end = rehearsal.Store.View;
         var certainty = rehearsal.IsAtRest ? races.Judge(end) : Certainty.None;
         var slots = SlotChanges.Between(start, end, certainty).ToList();
-        var forecast = new Forecast([.. slots.Select(slot => slot.Change)], data.Of(slots, end), outages.Of(end, certainty))
+        var forecast = new Forecast([.. slots.Select(slot => slot.Change)], data.Of(slots, end, certainty), outages.Of(end, certainty))
         {
             Caveats = [.. Caveats.OfChanging(ChangingIn(before, maxWork, cancellation))],
+            UncertainServices = [.. end.Services.Where(one => !certainty.Covers(one.Id)).Select(one => one.Spec.Annotations.Name)],
         };
-        return rehearsal.IsAtRest ? forecast with { Caveats = [.. forecast.Caveats, .. Caveats.OfEnds(start, end)] } : Unfinished(forecast);
+        if (!rehearsal.IsAtRest)
+        {
+            return Unfinished(forecast);
+        }
+
+        return forecast with
+        {
+            Caveats = [.. forecast.Caveats, .. Caveats.OfRaces(forecast), .. Caveats.OfEnds(start, end)],
+        };
     }
 
     /// <summary>Returns the services whose tasks change first without any request, if any do.</summary>

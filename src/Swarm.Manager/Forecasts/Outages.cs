@@ -1,3 +1,4 @@
+using Swarm.Manager.Forecasts.Rehearsals;
 using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
 using Swarm.Store;
@@ -10,6 +11,9 @@ internal sealed class Outages
     private readonly StoreView _before;
     private readonly HashSet<string> _interrupted;
 
+    /// <summary>The services that have an outage or not, depending on which node answers first.</summary>
+    private readonly HashSet<string> _byChance = [];
+
     /// <param name="requested">The view after the request, which may have removed a node.</param>
     internal Outages(StoreView before, StoreView requested)
     {
@@ -17,19 +21,52 @@ internal sealed class Outages
         _interrupted = [.. before.Services.Select(service => service.Id).Where(id => !Serving(requested, id).Any())];
     }
 
-    internal void Observe(StoreCommit commit)
+    internal void Observe(Scene scene)
     {
-        var stopped = commit.Changes.Select(change => change.Old).OfType<SwarmTask>().Where(task => task.Status.IsUp);
-        _interrupted.UnionWith(stopped.Select(task => task.ServiceId).Distinct().Where(id => !Serving(commit.View, id).Any()));
+        var view = scene.Commit.View;
+        var stopped = scene
+            .Commit.Changes.Where(change => IsUp(change.Old) && !IsUp(change.New))
+            .Select(change => (SwarmTask)change.Object);
+        foreach (var tasks in stopped.GroupBy(task => task.ServiceId))
+        {
+            var isDown = !Serving(view, tasks.Key).Any();
+            if (scene.IsLate && view.Services.Find(tasks.Key) is { } service && IsChance(view, service, [.. tasks], isDown))
+            {
+                _byChance.Add(tasks.Key);
+            }
+            else if (isDown)
+            {
+                _interrupted.Add(tasks.Key);
+            }
+        }
     }
 
     internal List<Outage> Of(StoreView after, Certainty certainty) =>
         [
             .. from service in after.Services.OrderBy(service => service.UniqueName, StringComparer.Ordinal)
-            where _interrupted.Contains(service.Id) && IsMeantToServe(service) && Serving(_before, service.Id).Any()
+            where _interrupted.Contains(service.Id) || _byChance.Contains(service.Id)
+            where IsMeantToServe(service) && Serving(_before, service.Id).Any()
             let lasts = !Serving(after, service.Id).Any()
-            select new Outage(service.Spec.Annotations.Name, lasts) { IsCertain = certainty.Covers(service.Id) },
+            let isCertain = certainty.Covers(service.Id) && (lasts || _interrupted.Contains(service.Id))
+            select new Outage(service.Spec.Annotations.Name, lasts) { IsCertain = isCertain },
         ];
+
+    private bool IsChance(StoreView view, Service service, List<SwarmTask> stopped, bool isDown)
+    {
+        // Only an update stops its tasks as a group. A drain stops each as soon as its successor is prepared, so one may be back in time.
+        if (isDown)
+        {
+            return stopped.Count > 1 && service.Update?.Phase != UpdatePhase.Running;
+        }
+
+        // Tasks that stop together do not wait for the new task of another slot, which an ideal node has started just in time.
+        var slots = stopped.Select(task => SlotKey.Of(task, service.Spec.Mode)).ToHashSet();
+        return Serving(view, service.Id).All(IsNewInOtherSlot) && ServingTasks.StopTogether(view, service);
+
+        bool IsNewInOtherSlot(SwarmTask task) => !IsUp(_before.Tasks.Find(task.Id)) && !slots.Contains(SlotKey.Of(task, service.Spec.Mode));
+    }
+
+    private static bool IsUp(IStoreObject? record) => record is SwarmTask { DesiredState: TaskState.Running, Status.IsUp: true };
 
     private static bool IsMeantToServe(Service service) =>
         service is { PendingDelete: false, Spec: { Mode: ServiceMode.Global } or { Mode: ServiceMode.Replicated, Replicas: > 0 } };

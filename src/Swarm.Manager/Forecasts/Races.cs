@@ -1,4 +1,6 @@
 using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Features.Volumes.Moves;
 using Swarm.Manager.Forecasts.Rehearsals;
 using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
@@ -7,72 +9,99 @@ using Swarm.Store;
 namespace Swarm.Manager.Forecasts;
 
 /// <summary>
-/// Finds the results of a rehearsal that depend on how long containers take. The first wave does not: what the leader places in one batch
-/// before any node has answered. A later decision does if something that it reads may be changing at the same time.
+/// Finds the results of a rehearsal that depend on timing. The first wave does not: what the leader places in one batch before any node
+/// has answered. A later decision does if something that it reads may be changing at the same time.
 /// </summary>
 internal sealed class Races(StoreView before, StoreView requested)
 {
     private readonly List<Act> _acts = [];
 
+    /// <summary>The clock of a view goes on with the rehearsal.</summary>
+    private readonly DateTimeOffset _start = before.Now;
+
     internal void Observe(Scene scene) => _acts.AddRange(Act.In(scene));
 
     internal Certainty Judge(StoreView after)
     {
-        var isOneWave = IsOneWave();
-        var later = _acts.Where(act => act.IsLate || !isOneWave).ToList();
-        var inOrder = ServicesOf(later).Except(ServicesOf(_acts.Where(act => act.Overlaps))).ToHashSet();
+        var wave = FirstWave();
+        var later = _acts[wave.Count..];
+        var racing = RacingIn(later);
+        var settled = wave.Where(act => act.Kind is ActKind.Chooses or ActKind.Returns).Select(act => act.Task);
 
-        // The choice of a node reads the tasks of all services. A task with only one node reads nothing but the room there.
-        var changeNodes = ServicesOf(later.Where(act => act.Kind != ActKind.Waits || act.NeedsRoom));
-        var changeRoom = ServicesOf(later.Where(act => act.NeedsRoom && act.Kind != ActKind.Returns));
-        var racing = ServicesOf(later.Where(IsRacing));
-        if (!later.Exists(act => act.NeedsRoom && act.IsDecision && racing.Contains(act.Task.ServiceId)))
-        {
-            return new(racing, settled: [.. FirstWave()]);
-        }
+        var tasksRace = later.Exists(act => act.ReadsRoom && racing.Contains(act.Task.ServiceId));
+        var withStuckData = tasksRace || _acts.Exists(TakesFreedRoom) ? WithStuckData(after) : [];
 
         // A race for room may have losers. Others may then get their room, wait for them, or be rolled back with them.
-        var waiting = after.Tasks.Where(task => task.Status.Obstacle == TaskObstacle.NoNode && KeptPlaces.NeedsRoom(task));
-        racing.UnionWith(waiting.Select(task => task.ServiceId));
-        racing.UnionWith(ServicesOf(later.Where(act => act.IsDecision && act.NeedsRoom)));
-        racing.UnionWith(after.Services.Where(FollowsOthers).Select(service => service.Id));
-        return new(racing, settled: [.. FirstWave().Where(id => !MayBeUndone(after, id))]);
+        if (tasksRace || withStuckData.Count > 0)
+        {
+            racing.UnionWith(withStuckData);
+            racing.UnionWith(ServicesOf(later.Where(act => act.ReadsRoom)));
+            racing.UnionWith(after.Tasks.Where(WaitsForRoom).Select(task => task.ServiceId));
+            racing.UnionWith(ServicesOf(_acts).Where(id => after.Services.Find(id) is { } service && HasDependencies(service)));
+            racing.UnionWith(after.Services.Where(IsDeployed).Select(service => service.Id));
+            settled = settled.Where(task => !MayBeRolledBack(after.Services.Find(task.ServiceId)));
+        }
 
-        bool IsRacing(Act act) =>
-            act.Kind switch
-            {
-                ActKind.Chooses => IsDisturbed(act, changeNodes),
-                ActKind.Returns or ActKind.Waits => act.NeedsRoom && IsDisturbed(act, changeRoom),
-                _ => false,
-            };
-
-        bool IsDisturbed(Act act, HashSet<string> others) =>
-            others.Any(id => id != act.Task.ServiceId) || (act.IsLate && !inOrder.Contains(act.Task.ServiceId));
-
-        IEnumerable<string> FirstWave() =>
-            _acts.Where(act => isOneWave && act is { IsLate: false, Kind: ActKind.Chooses or ActKind.Returns }).Select(act => act.Task.Id);
+        return new(racing, [.. settled.Select(task => task.Id)]);
     }
 
     private static HashSet<string> ServicesOf(IEnumerable<Act> acts) => [.. acts.Select(act => act.Task.ServiceId)];
 
-    private bool MayBeUndone(StoreView after, string taskId) =>
-        after.Services.Find(after.Tasks.Find(taskId)?.ServiceId ?? "") is not { } service
-        || IsDeployed(service)
-        || (service.Update is { } update && update.StartedAt >= before.Now);
+    private static bool WaitsForRoom(SwarmTask task) => task.Status.Obstacle == TaskObstacle.NoNode && KeptPlaces.NeedsRoom(task);
 
-    private bool FollowsOthers(Service service) =>
-        IsDeployed(service)
-        || (service.Spec.Annotations.Labels.ContainsKey(DependencyLabel.Name) && _acts.Exists(act => act.Task.ServiceId == service.Id));
+    private static bool HasDependencies(Service service) => service.Spec.Annotations.Labels.ContainsKey(DependencyLabel.Name);
+
+    /// <summary>Returns the services whose data must move and has found no room. Their moves compete with the scheduler for it.</summary>
+    private static List<string> WithStuckData(StoreView view)
+    {
+        var map = new VolumeMap(view);
+        var users = VolumeGroup.All(map).Where(new MovePlan(map, view.Now).IsMisplaced).SelectMany(group => group.Users);
+        return [.. users.Where(user => KeptPlaces.NeedsRoom(KeptPlaces.WithPorts(view, user))).Select(user => user.ServiceId)];
+    }
+
+    private bool TakesFreedRoom(Act act)
+    {
+        var mayHaveWaited = act.IsLate || before.Tasks.Find(act.Task.Id) is not null;
+        return act is { Kind: ActKind.Chooses or ActKind.Returns, ReadsRoom: true } && mayHaveWaited;
+    }
 
     private bool IsDeployed(Service service) => requested.RunningDeploymentOf(service.Stack()) is not null;
 
-    /// <summary>The loops race each other too, if services are written in several commits or placed in several batches.</summary>
-    private bool IsOneWave()
+    private bool MayBeRolledBack(Service? service) => service is null || IsDeployed(service) || service.Update?.StartedAt >= _start;
+
+    /// <summary>Returns the acts up to the scheduler's first batch, or none if the loops of the leader race each other for that.</summary>
+    private List<Act> FirstWave()
     {
         var early = _acts.FindAll(act => !act.IsLate);
+        var end = early.Find(act => act.IsOfScheduler)?.Index ?? long.MaxValue;
+        var wave = early.FindAll(act => act.Index <= end);
         var services = ServicesOf(early);
-        var requests = services.Select(id => requested.Services.Find(id)?.Meta.Version).Where(version => version > before.Index);
-        var firstBatch = early.Find(act => act.IsDecision && act.Task.Id.Length > 0)?.Index;
-        return services.Count <= 1 || (requests.Distinct().Count() <= 1 && !early.Exists(act => act.Index > firstBatch));
+
+        var versions = services.Select(id => requested.Services.Find(id)?.Meta.Version).Where(version => version > before.Index);
+        var hasSeveralRequests = versions.Distinct().Count() > 1;
+        var hasLatecomer = !services.SetEquals(ServicesOf(wave));
+
+        // The scheduler may place its batch before it sees which room a move has claimed.
+        var forRoom = wave.FindAll(act => act.ReadsRoom);
+        var mayMissClaim = forRoom.Exists(act => act.Kind == ActKind.Moves) && forRoom.Exists(act => act.IsOfScheduler);
+        return hasSeveralRequests || hasLatecomer || mayMissClaim ? [] : wave;
+    }
+
+    /// <summary>Returns the services with a decision that another service, or another step of their own, may overtake.</summary>
+    private HashSet<string> RacingIn(List<Act> later)
+    {
+        var changeLoad = ServicesOf(later.Where(act => act.ChangesLoad));
+        var changeRoom = ServicesOf(later.Where(act => act.ChangesRoom));
+        var overlapping = ServicesOf(_acts.Where(act => act.Overlaps));
+        return ServicesOf(later.Where(IsRacing));
+
+        bool IsRacing(Act act)
+        {
+            var own = act.Task.ServiceId;
+            var racesForLoad = act.ReadsLoad && changeLoad.Any(id => id != own);
+            var racesForRoom = act.ReadsRoom && changeRoom.Any(id => id != own);
+            var racesItself = act.IsLate && overlapping.Contains(own) && (act.HasChoice || act.ReadsRoom);
+            return racesForLoad || racesForRoom || racesItself;
+        }
     }
 }

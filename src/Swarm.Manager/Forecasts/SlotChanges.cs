@@ -15,7 +15,7 @@ internal static class SlotChanges
 {
     internal static IEnumerable<ChangedSlot> Between(StoreView before, StoreView after, Certainty certainty) =>
         from service in after.Services.UnionBy(before.Services, service => service.Id).OrderBy(NameOf, StringComparer.Ordinal)
-        where service.Run is null && (!certainty.Covers(service.Id) || !HasSameTasks(before, after, service.Id))
+        where service.Run is null && !HasSameTasks(before, after, service.Id)
         let old = Slot.Of(before, service)
         let now = Slot.Of(after, service)
         from key in old.Keys.Union(now.Keys).Order()
@@ -39,19 +39,17 @@ internal static class SlotChanges
 
         if (WaitingIn(now) is { } waiting)
         {
-            var changed = Changed(SlotAction.Wait, waiting);
-            var hasWaited = WaitingIn(old)?.Id == waiting.Id && changed.Change.KeepsRunning == present is not null;
-
-            // A wait that goes on is no news, unless the task has a chance.
-            return hasWaited && changed.Change.IsCertain ? null : changed;
+            var losesTask = present is not null && !wasPlaced;
+            return losesTask || !GoesOn(WaitingIn(old), waiting) ? Changed(SlotAction.Wait, waiting) : null;
         }
 
-        return present is not null && now?.Holder is null ? Changed(SlotAction.Stop, next: null) : null;
+        var wasWanted = present is not null || WaitingIn(old) is not null;
+        return wasWanted && now?.Holder is null ? Changed(SlotAction.Stop, next: null) : null;
 
         ChangedSlot Changed(SlotAction action, SwarmTask? next)
         {
             var waits = action == SlotAction.Wait;
-            var change = new SlotChange(NameOf(service), key.Number, action, present?.NodeId ?? "", next?.NodeId ?? "")
+            var change = new SlotChange(NameOf(service), key.Number, action, present?.NodeId ?? "", waits ? "" : next?.NodeId ?? "")
             {
                 Reason = waits ? next!.Status.Error : "",
                 KeepsRunning = waits && present is not null && wasPlaced,
@@ -60,6 +58,10 @@ internal static class SlotChanges
             return new(change, present, next);
         }
     }
+
+    /// <summary>A wait that goes on is no news, not even with a new task that waits for the same reason.</summary>
+    private static bool GoesOn(SwarmTask? earlier, SwarmTask waiting) =>
+        earlier is not null && (earlier.Id == waiting.Id || earlier.Status.Error == waiting.Status.Error);
 
     private static SlotAction ArrivalOf(SwarmTask? present, SwarmTask next) =>
         present switch

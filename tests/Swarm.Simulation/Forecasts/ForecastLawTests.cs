@@ -16,14 +16,21 @@ public sealed class ForecastLawTests(ITestOutputHelper output)
     [Fact]
     public void In_a_quiet_cluster_what_a_dry_run_says_is_what_then_happens()
     {
-        var runs = Seeds.Run("Forecast", seeds: 5000, output, Simulate);
+        int runs;
+        try
+        {
+            runs = Seeds.Run("Forecast", seeds: 5000, output, Simulate);
+        }
+        finally
+        {
+            output.WriteLine(string.Join(", ", _law.Counts.OrderBy(count => count.Key)));
+        }
 
-        output.WriteLine(string.Join(", ", _law.Counts.OrderBy(count => count.Key)));
         if (runs >= RunsForAllKinds)
         {
             string[] kinds = [.. Enum.GetNames<SlotAction>(), .. Enum.GetNames<DataFate>(), "lasting outage", "passing outage"];
             Assert.Empty(kinds.Except(_law.Counts.Keys));
-            Assert.True(_law.Counts[ForecastLaw.Certain] > 2 * _law.Counts[ForecastLaw.Uncertain], "too few statements are certain");
+            Assert.True(_law.Counts[ForecastLaw.Certain] > 4 * _law.Counts[ForecastLaw.Uncertain], "too few statements are certain");
         }
     }
 

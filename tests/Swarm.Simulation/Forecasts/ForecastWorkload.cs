@@ -58,7 +58,7 @@ internal sealed class ForecastWorkload(SimulatedCluster world, Trial trial, Fore
 
         Log.AddRange(said.Slots.Concat<object>(said.Data).Concat(said.Outages).Concat(said.Caveats).Select(one => $"    {one}"));
         Assert.DoesNotContain(said.Caveats, caveat => caveat.Contains("changing already", StringComparison.Ordinal));
-        law.Check(said, trial.Run(request));
+        law.Check(request.Command, said, trial.Run(request));
     }
 
     private Request Next()
@@ -69,7 +69,7 @@ internal sealed class ForecastWorkload(SimulatedCluster world, Trial trial, Fore
         return _random.Next(16) switch
         {
             0 or 1 when unused.Count > 0 => Request.Create(_specs.New(Any(unused), isInStack: false)),
-            2 or 3 => Request.Update(_specs.Scaled(spec)),
+            2 or 3 => Request.Update(_specs.Scaled(spec), "scale"),
             4 or 5 or 6 when absent.Count < 2 => Request.Set(machine, NodeAvailability.Drain),
             7 => Request.Set(machine, NodeAvailability.Pause),
             4 or 5 or 6 or 8 or 9 when absent.Count > 0 => Request.Set(Any(absent), NodeAvailability.Active),

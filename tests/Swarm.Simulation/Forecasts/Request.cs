@@ -8,10 +8,12 @@ namespace Swarm.Simulation.Forecasts;
 /// <summary>A user's command, which can be made on a copy of the state and on the real store.</summary>
 internal sealed record Request(string Text, Func<IObjectStore, ServiceControl, Task> Make)
 {
+    internal string Command => Text.Split(' ')[0];
+
     internal static Request Create(ServiceSpec spec) =>
         new($"create {Describe(spec)}", (_, services) => services.CreateAsync(spec, default));
 
-    internal static Request Update(ServiceSpec spec) => new($"update {Describe(spec)}", (store, services) =>
+    internal static Request Update(ServiceSpec spec, string command = "update") => new($"{command} {Describe(spec)}", (store, services) =>
         {
             var service = store.View.Services.FindByName(spec.Annotations.Name)!;
             return services.UpdateAsync(service.Id, service.Meta.Version, spec, default);

@@ -7,7 +7,7 @@ using Outage = Swarm.Manager.Forecasts.Outage;
 
 namespace Swarm.Simulation.Forecasts;
 
-/// <summary>Reports what really happens in the terms of a forecast, without the code that makes one. For data it looks at the disks.</summary>
+/// <summary>Reports what happens in the terms of a forecast, without the code that makes one. For data it looks at the disks.</summary>
 internal sealed class Witness(SimulatedCluster world)
 {
     private readonly StoreView _before = world.Store.View;
@@ -37,7 +37,7 @@ internal sealed class Witness(SimulatedCluster world)
             from name in _interrupted
             where after.Services.FindByName(name)?.Spec is { Mode: ServiceMode.Global } or { Mode: ServiceMode.Replicated, Replicas: > 0 }
             select new Outage(name, Lasts: !Serving(after).Contains(name));
-        return new(slots, [.. data.Concat(RemovedVolumes(after)).Distinct()], [.. outages]);
+        return new(slots, [.. data.Concat(LostVolumes(after)).Distinct()], [.. outages]);
     }
 
     private static Dictionary<(string, string), string> DataOn(SimulatedCluster world) =>
@@ -75,15 +75,20 @@ internal sealed class Witness(SimulatedCluster world)
             return present is null ? change : change with { Action = action };
         }
 
-        if (now.Find(task => task.Status.State < TaskState.Assigned) is { } waiting)
+        var earlier = NewestWaiting(old);
+        if (NewestWaiting(now) is { } waiting)
         {
-            var isNews = !old.Exists(task => task.Id == waiting.Id) || present?.Id != placed?.Id;
+            var goesOn = earlier?.Id == waiting.Id || earlier?.Status.Error == waiting.Status.Error;
+            var isNews = !goesOn || present?.Id != placed?.Id;
             var wait = change with { Action = SlotAction.Wait, ToNodeId = "", Reason = waiting.Status.Error };
             return isNews ? wait with { KeepsRunning = present is not null && present.Id == placed?.Id } : null;
         }
 
-        return present is not null && now.Count == 0 ? change with { Action = SlotAction.Stop } : null;
+        return (present ?? earlier) is not null && now.Count == 0 ? change with { Action = SlotAction.Stop } : null;
     }
+
+    private static SwarmTask? NewestWaiting(List<SwarmTask> slot) =>
+        slot.Where(task => task.Status.State < TaskState.Assigned).MaxBy(task => task.Meta.CreatedAt);
 
     private static string NameOf(ServiceVolume volume) =>
         volume.Anonymous is { } mount ? $"an anonymous volume at {mount.Target}" : $"volume {volume.Name}";
@@ -99,9 +104,13 @@ internal sealed class Witness(SimulatedCluster world)
         from user in UsersOf(volume)
         select new DataChange(user, NameOf(volume), DataFate.Moves, volume.NodeId, copy.Key.Item1);
 
-    private IEnumerable<DataChange> RemovedVolumes(StoreView after) =>
+    private IEnumerable<DataChange> LostVolumes(StoreView after) =>
         from volume in _before.Volumes
-        where _before.Nodes.Find(volume.NodeId) is not null && after.Nodes.Find(volume.NodeId) is null
+        let losesNode = _before.Nodes.Find(volume.NodeId) is not null && after.Nodes.Find(volume.NodeId) is null
+        let old = _data.GetValueOrDefault((volume.NodeId, volume.Name))
+        let used = DataOn(world).GetValueOrDefault((after.Volumes.Find(volume.Id)?.NodeId ?? "", volume.Name))
+        let startsAnew = old is not null && used is not null && used != old
+        where losesNode || startsAnew
         from user in UsersOf(volume)
         select new DataChange(user, NameOf(volume), DataFate.StaysBehind, volume.NodeId, "");
 

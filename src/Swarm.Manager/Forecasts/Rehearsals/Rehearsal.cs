@@ -9,6 +9,7 @@ using Swarm.Manager.Loops;
 using Swarm.Manager.Orchestration;
 using Swarm.Manager.Orchestration.Reaping;
 using Swarm.Manager.Scheduling;
+using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -25,7 +26,7 @@ internal sealed record Scene(StoreCommit Commit, bool IsLate);
 internal sealed class Rehearsal
 {
     /// <summary>A deadline that is further than this from the last change is not waited for.</summary>
-    internal static readonly TimeSpan Horizon = TimeSpan.FromHours(1);
+    private static readonly TimeSpan Horizon = TimeSpan.FromHours(1);
 
     /// <summary>A turn of a loop counts as this many records, so that turns which read nothing end too.</summary>
     private const int TurnCost = 10;
@@ -35,23 +36,23 @@ internal sealed class Rehearsal
 
     private readonly RehearsalClock _clock;
     private readonly MemoryStore _store;
+    private readonly SchedulingLoop _scheduler = new();
     private readonly ControlLoop[] _leader;
     private readonly ControlLoop[] _nodes = [new IdealContainers(), new IdealLocator(), new IdealMover()];
     private readonly ControlLoop[] _all;
     private TimeSpan _changedAt;
     private long _turns;
 
-    internal Rehearsal(StoreView before)
+    internal Rehearsal(StoreView before, int seed = Seed)
     {
         _clock = new(before.TimeOfDay(before.Now));
         _store = new(_clock, before.Detached());
-        var random = new Random(Seed);
+        var random = new Random(seed);
 
         // On a leader, the scheduler decides on the tasks that wait already before it sees those that the request causes.
-        var scheduler = new SchedulingLoop();
         _leader =
         [
-            scheduler,
+            _scheduler,
             new DeploymentLoop(new(random), NullLogger.Instance),
             new MovePlanningLoop(),
             new OrchestrationLoop(random),
@@ -59,7 +60,7 @@ internal sealed class Rehearsal
             new AnonymousVolumeLoop(),
             new BindHomeLoop(),
             new AllocationLoop(random),
-            scheduler,
+            _scheduler,
             new ReapingLoop(),
             new RebalancingLoop(),
         ];
@@ -69,7 +70,7 @@ internal sealed class Rehearsal
     internal IObjectStore Store => _store;
 
     /// <summary>The records that have been read so far. Unlike time, that is the same on every machine.</summary>
-    internal long Work => _store.View.Reads + (_turns * TurnCost);
+    private long Work => _store.View.Reads + (_turns * TurnCost);
 
     /// <summary>Whether <see cref="Play"/> has ended because nothing more happens.</summary>
     internal bool IsAtRest { get; private set; }
@@ -83,8 +84,9 @@ internal sealed class Rehearsal
             loop.Reset(feed.View, _clock.Elapsed);
         }
 
-        var isLate = false;
-        while (Work < maxWork)
+        // Starting the loops reads the whole cluster, which must not use up the work of a large one.
+        var (limit, isLate) = (Work + maxWork, false);
+        while (Work < limit)
         {
             cancellation.ThrowIfCancellationRequested();
             var commits = Turn(_leader, feed);
@@ -101,9 +103,20 @@ internal sealed class Rehearsal
 
             if (commits.Count == 0 && !TrySkipTime())
             {
+                RenewReasons(feed);
                 IsAtRest = true;
                 yield break;
             }
+        }
+    }
+
+    /// <summary>A task keeps the reason of the scheduler's last try, which depends on timing. The reason at rest does not.</summary>
+    private void RenewReasons(StoreFeed feed)
+    {
+        if (feed.View.Tasks.Any(WaitingGroup.Takes))
+        {
+            _scheduler.Reset(feed.View, _clock.Elapsed);
+            while (Turn([_scheduler], feed).Count > 0) { }
         }
     }
 
