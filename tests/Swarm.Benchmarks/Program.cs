@@ -46,7 +46,11 @@ OrderedDictionary<string, Func<Task>> documented = new()
     ["network"] = () => NetworkBenchmark.MeasureAsync(contenders, runs, results),
     ["proxy"] = () => ProxyBenchmark.MeasureAsync(contenders.FindAll(one => one.IsSwarm), runs, results),
     ["crowd"] = () => CrowdBenchmark.MeasureAsync(binary, results),
-    ["scheduler"] = () => Task.Run(() => SchedulerBenchmark.Measure(results, runs)),
+    ["scheduler"] = async () =>
+    {
+        SchedulerBenchmark.Measure(results, runs);
+        await DryRunBenchmark.MeasureAsync(results, runs);
+    },
     ["store"] = () => StoreBenchmark.MeasureAsync(runs, results),
     ["doctor"] = () => Task.Run(() => DoctorBenchmark.Measure(results, runs)),
     ["memory"] = () => MemoryBenchmark.MeasureAsync(binary, 100, results),
