@@ -8,8 +8,19 @@ namespace Swarm.Model;
 /// </summary>
 public static class FieldCodec
 {
+    /// <summary>Most strings of a record are empty, and need no encoder.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public static void WriteString(ref MessagePackWriter writer, string? value) => writer.Write(value);
+    public static void WriteString(ref MessagePackWriter writer, string? value)
+    {
+        if (value is { Length: 0 })
+        {
+            writer.WriteStringHeader(0);
+        }
+        else
+        {
+            writer.Write(value);
+        }
+    }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static void WriteArrayHeader(ref MessagePackWriter writer, int count) => writer.WriteArrayHeader(count);

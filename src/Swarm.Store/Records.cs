@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Swarm.Model;
 
 namespace Swarm.Store;
@@ -21,21 +22,16 @@ internal static class Records
         // Tasks are the most numerous records, so keep their bytes only if encoding the record does not reproduce them.
         // That happens if another version wrote them.
         var body = Codec.SerializesTo(task, row.Body) ? null : row.Body;
-        return new DecodedRow(
-            row,
-            old is SwarmTask before
-                ? task with
-                {
-                    Meta = meta,
-                    Id = before.Id,
-                    Name = task.Name == before.Name ? before.Name : task.Name,
-                }
-                : task with
-                {
-                    Meta = meta,
-                },
-            body
-        );
+
+        // Nobody else has the task yet, so it is completed in place. A copy would be a fifth of all that its write allocates.
+        SetMeta(task, meta);
+        if (old is SwarmTask before)
+        {
+            SetId(task, before.Id);
+            SetName(task, task.Name == before.Name ? before.Name : task.Name);
+        }
+
+        return new DecodedRow(row, task, body);
     }
 
     /// <summary>Encodes a record without its version and times, which the store assigns.</summary>
@@ -90,6 +86,15 @@ internal static class Records
             Body = Encode(record),
         };
     }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_Meta")]
+    private static extern void SetMeta(SwarmTask task, Meta meta);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_Id")]
+    private static extern void SetId(SwarmTask task, string id);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_Name")]
+    private static extern void SetName(SwarmTask task, string name);
 
     private static IStoreObject Read(StoredRow row) =>
         row.Table switch

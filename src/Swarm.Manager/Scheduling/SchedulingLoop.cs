@@ -59,7 +59,7 @@ internal sealed class SchedulingLoop : ControlLoop
         if (_backlog.Due.Count > 0 || _backlog.Remainder.Turns.Count > 0)
         {
             _proposed = Planner.Plan(new(view, now, _nodes.Table, _backlog.Due) { Remainder = _backlog.Remainder }, batch.Room);
-            PlanWrites.Add(_proposed, view, now, batch.Transaction);
+            PlanWrites.Add(_proposed, batch.Transaction);
         }
     }
 

@@ -145,7 +145,7 @@ public sealed class PlannerTests
 
     private static string Describe(Decision decision) =>
         $"{decision.Task.ServiceName}.{decision.Task.Slot} "
-        + (decision is Decision.Assign assign ? $"{assign.Task.NodeId} {assign.Reason.Criterion}" : "waits");
+        + (decision is Decision.Assign { Assigned: var task } ? $"{task.NodeId} {task.PlacementReason!.Criterion}" : "waits");
 
     private void Add(params SwarmTask[] tasks) =>
         _cluster.Write(transaction => tasks.Aggregate(transaction, (all, task) => all.Create(task)));

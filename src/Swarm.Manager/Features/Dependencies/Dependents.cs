@@ -29,6 +29,10 @@ internal static class Dependents
         old?.Admitted != service.Admitted
         || !DependencyLabel.In(service.Spec).SequenceEqual(old is null ? [] : DependencyLabel.In(old.Spec));
 
-    private static IEnumerable<string> Of(StoreView view, string name) =>
-        view.Services.In(ByDependency)[name].Select(service => service.Id);
+    /// <summary>This runs for each step of each task, and most services have no dependents.</summary>
+    private static IEnumerable<string> Of(StoreView view, string name)
+    {
+        var dependents = view.Services.In(ByDependency);
+        return dependents.CountOf(name) == 0 ? [] : dependents[name].Select(service => service.Id);
+    }
 }

@@ -46,7 +46,7 @@ public sealed record Constraint(string Key, bool Equal, string Value)
         };
 
     /// <summary>The name of the node's label that the key means, if it means one.</summary>
-    internal string? NodeLabel => _key.StartsWith(NodeLabels, StringComparison.Ordinal) ? Key[NodeLabels.Length..] : null;
+    internal string? NodeLabel { get; } = Key.StartsWith(NodeLabels, StringComparison.OrdinalIgnoreCase) ? Key[NodeLabels.Length..] : null;
 
     /// <summary>Returns what the node has for the key, or <c>null</c> for an unknown key.</summary>
     internal string? ValueOn(Node node) =>

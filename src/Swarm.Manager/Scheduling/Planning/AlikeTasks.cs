@@ -14,7 +14,7 @@ internal static class AlikeTasks
         var filters = new FilterPipeline(new(first));
         var spread = draft.CachedSpreadOf(turn.Group);
         var tasksAndOneRival = 1 + (turn.IsForFirstReplica ? 1 : Math.Min(turn.Group.Tasks.Count, draft.FreeWrites));
-        var unused = new Queue<NodeInfo>(spread is null ? UnusedNodes(draft, first, filters, tasksAndOneRival) : []);
+        var unused = spread is null ? UnusedNodes(draft, first, filters, tasksAndOneRival) : [];
         WaitReason? lack = null;
         foreach (var task in due)
         {
@@ -27,16 +27,15 @@ internal static class AlikeTasks
             // The reason needs a rival, so the last unused node is ranked among all.
             if (unused.Count >= 2)
             {
-                var (node, rival) = (unused.Dequeue(), unused.Peek());
-                var reason = Rank.Of(node, task, draft.Now).Against(Rank.Of(rival, task, draft.Now));
-                draft.Add(new Decision.Assign(node.Assigned(task), [], reason));
+                var (node, rank) = unused.Dequeue();
+                draft.Assign(task, node.Assigned(task, rank.Against(unused.Peek().Rank), draft.TimeOfDay), []);
                 continue;
             }
 
             spread ??= new Spread(first, BranchesFor(draft, first), filters, draft.Now, draft.Current);
             if (spread.BestId is { } best)
             {
-                spread.Placed(draft.Add(new Decision.Assign(draft.Find(best)!.Assigned(task), [], spread.Reason)));
+                spread.Placed(draft.Assign(task, draft.Find(best)!.Assigned(task, spread.Reason, draft.TimeOfDay), []));
                 continue;
             }
 
@@ -46,7 +45,7 @@ internal static class AlikeTasks
     }
 
     /// <summary>Returns the best nodes without a task of the service. They rank before all others, alike for all services.</summary>
-    private static List<NodeInfo> UnusedNodes(Draft draft, SwarmTask task, FilterPipeline filters, int limit)
+    private static Queue<(NodeInfo Node, Rank Rank)> UnusedNodes(Draft draft, SwarmTask task, FilterPipeline filters, int limit)
     {
         var hasPreferences = !task.Spec.Placement.SpreadOver.IsDefaultOrEmpty;
         if (hasPreferences || task.NodeId.Length > 0)
@@ -54,9 +53,16 @@ internal static class AlikeTasks
             return [];
         }
 
-        return draft
-            .OrderBy(LoadKind.Of(task.Spec.Reservations))
-            .First(limit, node => node.ActiveOf(task.ServiceId) == 0 && !node.IsDoubted(task, draft.Now) && filters.Accepts(node));
+        var unused = new Queue<(NodeInfo, Rank)>(Math.Min(limit, draft.Snapshot.Nodes.All.Count));
+        foreach (var node in draft.OrderBy(LoadKind.Of(task.Spec.Reservations)).Nodes.TakeWhile(_ => unused.Count < limit))
+        {
+            if (Rank.Of(node, task, draft.Now) is { OfService: 0, Doubt: Doubt.None } rank && filters.Accepts(node))
+            {
+                unused.Enqueue((node, rank));
+            }
+        }
+
+        return unused;
     }
 
     private static NodeBranches BranchesFor(Draft draft, SwarmTask task) =>

@@ -9,7 +9,8 @@ namespace Swarm.Manager.Scheduling.Planning;
 /// <param name="limit">The number of records that the plan may write.</param>
 internal sealed class Draft(Snapshot snapshot, int limit)
 {
-    private readonly Dictionary<string, NodeInfo> _changedNodes = [];
+    /// <summary>The forks, by the table's nodes.</summary>
+    private readonly Dictionary<NodeInfo, NodeInfo> _changedNodes = [];
     private readonly Dictionary<LoadKind, NodeOrder> _orders = [];
     private readonly List<Decision> _decisions = [];
     private readonly HashSet<string> _decidedTasks = [];
@@ -25,6 +26,8 @@ internal sealed class Draft(Snapshot snapshot, int limit)
     internal StoreView View => snapshot.View;
 
     internal DateTimeOffset Now => snapshot.Now;
+
+    internal DateTimeOffset TimeOfDay { get; } = snapshot.View.TimeOfDay(snapshot.Now);
 
     internal IReadOnlyList<Decision> Decisions => _decisions;
 
@@ -42,9 +45,9 @@ internal sealed class Draft(Snapshot snapshot, int limit)
     /// <summary>All nodes, ordered by id.</summary>
     internal IEnumerable<NodeInfo> Nodes => snapshot.Nodes.All.Select(Current);
 
-    internal NodeInfo? Find(string id) => _changedNodes.GetValueOrDefault(id) ?? snapshot.Nodes.Find(id);
+    internal NodeInfo? Find(string id) => snapshot.Nodes.Find(id) is { } node ? Current(node) : null;
 
-    internal NodeInfo Current(NodeInfo node) => _changedNodes.GetValueOrDefault(node.Id, node);
+    internal NodeInfo Current(NodeInfo node) => _changedNodes.TryGetValue(node, out var fork) ? fork : node;
 
     /// <summary>Returns all nodes, unless the task was created for one, as those of global services are.</summary>
     internal IEnumerable<NodeInfo> CandidatesFor(SwarmTask task) =>
@@ -52,6 +55,11 @@ internal sealed class Draft(Snapshot snapshot, int limit)
 
     internal NodeOrder OrderBy(LoadKind kind)
     {
+        if (_changedNodes.Count == 0)
+        {
+            return snapshot.Nodes.OrderBy(kind);
+        }
+
         if (!_orders.TryGetValue(kind, out var order))
         {
             _orders[kind] = order = snapshot.Nodes.OrderBy(kind).Fork();
@@ -82,24 +90,25 @@ internal sealed class Draft(Snapshot snapshot, int limit)
     }
 
     /// <summary>Returns the task's node with it. A place that the task has kept on another node is free only after the commit.</summary>
-    internal NodeInfo Add(Decision.Assign assign)
+    /// <param name="volumes">The records that must be written with the task.</param>
+    internal NodeInfo Assign(SwarmTask task, SwarmTask assigned, IReadOnlyList<ServiceVolume> volumes)
     {
-        var (task, node) = (assign.Task, Change(assign.Task.NodeId));
-        if (task.KeptPlace is not null && KeptPlaces.VacantFor(View, View.Tasks.Find(task.Id)!) is not null)
+        var node = Change(assigned.NodeId);
+        if (KeptPlaces.VacantFor(View, task) is not null)
         {
             ReleasePlace(node, task.Id);
         }
 
-        node.Set(task);
-        _decisions.Add(assign);
+        node.Set(assigned);
+        _decisions.Add(new Decision.Assign(task, assigned, volumes));
         _decidedTasks.Add(task.Id);
         _servedServices.Add(task.ServiceId);
-        for (var i = 0; i < assign.Volumes.Count; i++)
+        for (var i = 0; i < volumes.Count; i++)
         {
-            _writtenVolumes.Add(assign.Volumes[i].Id);
+            _writtenVolumes.Add(volumes[i].Id);
         }
 
-        _writes += 1 + assign.Volumes.Count;
+        _writes += 1 + volumes.Count;
         _assignments++;
         return node;
 
@@ -133,12 +142,13 @@ internal sealed class Draft(Snapshot snapshot, int limit)
 
     private NodeInfo Change(string nodeId)
     {
-        if (!_changedNodes.TryGetValue(nodeId, out var node))
+        var node = snapshot.Nodes.Find(nodeId)!;
+        if (!_changedNodes.TryGetValue(node, out var fork))
         {
-            _changedNodes[nodeId] = node = snapshot.Nodes.Find(nodeId)!.Fork(_markChanged ??= MarkChanged);
+            _changedNodes[node] = fork = node.Fork(_markChanged ??= MarkChanged);
         }
 
-        return node;
+        return fork;
     }
 
     private void MarkChanged(NodeInfo node)

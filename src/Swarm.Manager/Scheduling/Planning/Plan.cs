@@ -9,13 +9,14 @@ namespace Swarm.Manager.Scheduling.Planning;
 /// <param name="Admitted">The groups that are no longer due. Those that a full plan has not reached still are.</param>
 internal sealed record Plan(IReadOnlyList<Decision> Decisions, IReadOnlyList<WaitingGroup> Admitted, Remainder Remainder);
 
+/// <param name="Task">The task as it is stored.</param>
 internal abstract record Decision(SwarmTask Task)
 {
     internal abstract bool ChangesTask { get; }
 
-    /// <param name="Task">The task with its node, and with the generic resources and the data that it gets there.</param>
+    /// <param name="Assigned">The task with its node, the reason for that, and the generic resources and data that it gets there.</param>
     /// <param name="Volumes">The records that must be written with it.</param>
-    internal sealed record Assign(SwarmTask Task, IReadOnlyList<ServiceVolume> Volumes, PlacementReason Reason) : Decision(Task)
+    internal sealed record Assign(SwarmTask Task, SwarmTask Assigned, IReadOnlyList<ServiceVolume> Volumes) : Decision(Task)
     {
         internal override bool ChangesTask => true;
     }

@@ -42,11 +42,14 @@ internal static class SingleTasks
         var isTooEarly = turn.Kind == TurnKind.Return && found.Node != outlook.KeptNode;
         if (!isTooEarly && draft.TryToFit(1 + volumes.Count))
         {
-            draft.Add(
-                new Decision.Assign(found.Node.Assigned(WithData(draft.View, outlook.Task, volumes, found.Node)), volumes, found.Reason)
-            );
+            var withData = WithData(draft.View, outlook.Task, volumes, found.Node);
+            draft.Assign(outlook.Task, found.Node.Assigned(withData, ReasonOf(outlook.Task, found), draft.TimeOfDay), volumes);
         }
     }
+
+    /// <summary>A task that returns to the room which an earlier plan has found for it keeps the reason of that choice.</summary>
+    private static PlacementReason ReasonOf(SwarmTask task, Choice.Found found) =>
+        task.PlacementReason is { } earlier && task.KeptPlace?.NodeId == found.Node.Id ? earlier : found.Reason;
 
     /// <summary>Tells the task which data its node must have, so that it never starts on an empty copy by mistake.</summary>
     private static SwarmTask WithData(StoreView view, SwarmTask task, List<ServiceVolume> volumes, NodeInfo node)

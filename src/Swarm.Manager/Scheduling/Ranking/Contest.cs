@@ -31,10 +31,18 @@ internal sealed class Contest<T>(int capacity)
     internal void RankFirst(Rank? rank)
     {
         var entry = First!.Value.Entry;
-        First = _others.TryDequeue(out var second, out var secondRank) ? (second, secondRank) : null;
-        if (rank is not null)
+        if (rank is null)
         {
-            Add(entry, rank.Value);
+            First = _others.TryDequeue(out var next, out var nextRank) ? (next, nextRank) : null;
+        }
+        else if (_others.TryPeek(out var second, out var secondRank) && secondRank.CompareTo(rank.Value) < 0)
+        {
+            First = (second, secondRank);
+            _others.DequeueEnqueue(entry, rank.Value);
+        }
+        else
+        {
+            First = (entry, rank.Value);
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
 
@@ -60,6 +61,7 @@ internal readonly record struct Rank(Doubt Doubt, int[] OfBranches, int OfServic
     }
 
     /// <summary>Returns the first part in which the ranks differ, with both values.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private (PlacementCriterion Criterion, int Value, int Other) DifferenceFrom(in Rank other) =>
         FirstOtherBranch(other) switch
         {

@@ -74,13 +74,18 @@ internal sealed class Spread
                 }
             }
 
-            foreach (var node in of.Nodes.Select(current))
+            for (var i = 0; i < of.Nodes.Count; i++)
             {
-                // Nodes that reject the task count too: their tasks belong to the branch.
-                _tasks += node.ActiveOf(serviceId);
+                var node = current(of.Nodes[i]);
                 if (rankOf(node) is { } rank)
                 {
                     _nodes.Add(node.Id, rank);
+                    _tasks += rank.OfService;
+                }
+                else
+                {
+                    // The tasks of a node that rejects this one still belong to the branch.
+                    _tasks += node.ActiveOf(serviceId);
                 }
             }
         }

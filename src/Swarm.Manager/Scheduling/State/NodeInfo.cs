@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Runtime.InteropServices;
 using Swarm.Manager.Loops;
 using Swarm.Model;
 using Swarm.Store;
@@ -11,8 +10,8 @@ namespace Swarm.Manager.Scheduling.State;
 internal sealed class NodeInfo(Node node, Action<NodeInfo>? changed = null)
 {
     // A fork has only its differences from the origin in these two. A task that it has removed is null.
-    private readonly Dictionary<string, SwarmTask?> _tasks = [];
-    private readonly Dictionary<string, int> _activeByService = [];
+    private SmallMap<SwarmTask?> _tasks;
+    private SmallMap<int> _activeByService;
     private NodeInfo? _origin;
     private int _active;
     private Counts<(PortProtocol, int)> _ports;
@@ -36,7 +35,7 @@ internal sealed class NodeInfo(Node node, Action<NodeInfo>? changed = null)
     internal ImmutableList<Hold> Holds { get; private set; } = [];
 
     internal IEnumerable<SwarmTask> Tasks =>
-        (_origin?.Tasks ?? []).Where(task => !_tasks.ContainsKey(task.Id)).Concat(_tasks.Values.OfType<SwarmTask>());
+        (_origin?.Tasks ?? []).Where(task => !_tasks.TryGetValue(task.Id, out _)).Concat(_tasks.Values.OfType<SwarmTask>());
 
     /// <summary>Returns a node with those of the tasks that are assigned.</summary>
     internal static NodeInfo Of(Node node, IEnumerable<SwarmTask> tasks)
@@ -90,13 +89,22 @@ internal sealed class NodeInfo(Node node, Action<NodeInfo>? changed = null)
         return fork;
     }
 
-    /// <summary>Returns a task that fits as it would be on this node.</summary>
-    internal SwarmTask Assigned(SwarmTask task) =>
+    /// <summary>Returns a task that fits as it is once it has been assigned to this node.</summary>
+    internal SwarmTask Assigned(SwarmTask task, PlacementReason? reason = null, DateTimeOffset timeOfDay = default) =>
         task with
         {
             NodeId = Id,
             AssignedGeneric = ChooseGeneric(task.Spec.Reservations?.Generic ?? [])!.Value,
-            Status = task.Status with { State = TaskState.Assigned },
+            KeptPlace = null,
+            PlacementReason = reason,
+            Status = task.Status with
+            {
+                State = TaskState.Assigned,
+                Timestamp = timeOfDay,
+                Message = "scheduler assigned task to node",
+                Error = "",
+                Obstacle = TaskObstacle.None,
+            },
         };
 
     internal int ActiveOf(string serviceId) => TasksOf(serviceId) - (Leaving.ServiceId == serviceId ? Leaving.Count : 0);
@@ -138,9 +146,8 @@ internal sealed class NodeInfo(Node node, Action<NodeInfo>? changed = null)
             return;
         }
 
-        ref var entry = ref CollectionsMarshal.GetValueRefOrAddDefault(_tasks, task.Id, out var exists);
-        var before = exists ? entry : _origin?.Find(task.Id);
-        entry = task;
+        var before = Find(task.Id);
+        _tasks[task.Id] = task;
         if (before is null)
         {
             Count(task, 1);
@@ -194,16 +201,14 @@ internal sealed class NodeInfo(Node node, Action<NodeInfo>? changed = null)
     /// <summary>A stopping task still has its room, but no longer counts for the spread.</summary>
     private static bool IsActive(SwarmTask task) => task.DesiredState <= TaskState.Running;
 
-    private int TasksOf(string serviceId) => _activeByService.GetValueOrDefault(serviceId) + (_origin?.TasksOf(serviceId) ?? 0);
+    private int TasksOf(string serviceId) => _activeByService[serviceId] + (_origin?.TasksOf(serviceId) ?? 0);
 
     private void Count(SwarmTask task, int by)
     {
         if (IsActive(task))
         {
             _active += by;
-            ref var ofService = ref CollectionsMarshal.GetValueRefOrAddDefault(_activeByService, task.ServiceId, out _);
-            ofService += by;
-            if (ofService == 0)
+            if ((_activeByService[task.ServiceId] += by) == 0)
             {
                 _activeByService.Remove(task.ServiceId);
             }

@@ -14,6 +14,15 @@ internal sealed class NodeOrder(LoadKind kind)
     private ImmutableSortedSet<Position>.Builder _sorted = ImmutableSortedSet.CreateBuilder<Position>();
     private NodeOrder? _origin;
 
+    internal IEnumerable<NodeInfo> Nodes
+    {
+        get
+        {
+            Sort();
+            return _sorted.Select(position => position.Node);
+        }
+    }
+
     /// <summary>Returns an order in which forks of the nodes can take their places.</summary>
     internal NodeOrder Fork()
     {
@@ -31,14 +40,6 @@ internal sealed class NodeOrder(LoadKind kind)
         {
             _sorted.Remove(position);
         }
-    }
-
-    /// <summary>Returns the first nodes that satisfy <paramref name="suits"/>, in order.</summary>
-    /// <param name="limit">Maximum number of nodes.</param>
-    internal List<NodeInfo> First(int limit, Func<NodeInfo, bool> suits)
-    {
-        Sort();
-        return [.. _sorted.Select(position => position.Node).Where(suits).Take(limit)];
     }
 
     private void Sort()
