@@ -29,5 +29,5 @@ internal static class DryRunWriter
         );
 
     private static DryRunData DataOf(DataChange data) =>
-        new(data.Service, data.Name, data.Fate == DataFate.Moves, data.FromNodeId, data.ToNodeId);
+        new(data.Service, data.Name, data.Fate == DataFate.Moves, data.FromNodeId, data.ToNodeId, data.IsCertain);
 }

@@ -53,7 +53,7 @@ public sealed record DryRunTask(
 
 /// <param name="Name">Words such as "volume db".</param>
 /// <param name="Moves">False if the data stays on a node that its task leaves.</param>
-public sealed record DryRunData(string Service, string Name, bool Moves, string FromNodeID, string ToNodeID);
+public sealed record DryRunData(string Service, string Name, bool Moves, string FromNodeID, string ToNodeID, bool Certain);
 
 /// <param name="Lasts">Whether the service still has no running task when the cluster has come to rest.</param>
 public sealed record DryRunOutage(string Service, bool Lasts, bool Certain);

@@ -6,7 +6,7 @@ using TaskStatus = Swarm.Model.TaskStatus;
 
 namespace Swarm.Manager.Forecasts.Rehearsals;
 
-/// <summary>Stands in for the agents: containers start and are healthy, jobs complete, and tasks stop. A node that is down stays so.</summary>
+/// <summary>Stands in for the agents: containers become healthy, jobs complete, and tasks stop, unless their node is down.</summary>
 internal sealed class IdealContainers : ControlLoop
 {
     internal override string Name => "ideal containers";
