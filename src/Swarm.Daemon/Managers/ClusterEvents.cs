@@ -129,7 +129,7 @@ internal sealed class ClusterEvents(IObjectStore store, EventBus events)
         yield return ("serviceID", task.ServiceId);
         yield return ("serviceName", task.ServiceName);
         yield return ("nodeID", task.NodeId);
-        yield return ("state", Lower(task.Status.State));
+        yield return ("state", Lower(task.ShownState));
         if (task.Status.Error.Length > 0)
         {
             yield return ("error", task.Status.Error);
@@ -138,7 +138,7 @@ internal sealed class ClusterEvents(IObjectStore store, EventBus events)
         if (old is not null && now is not null)
         {
             foreach (
-                var change in Changed("state", Lower(old.Status.State), Lower(now.Status.State))
+                var change in Changed("state", Lower(old.ShownState), Lower(now.ShownState))
                     .Concat(Changed("desiredstate", Lower(old.DesiredState), Lower(now.DesiredState)))
             )
             {

@@ -167,7 +167,7 @@ internal sealed partial class AllocationLoop
         if (task.Status.Error != problem || task.Status.Obstacle != TaskObstacle.Allocation)
         {
             var status = task.Status with { Message = "pending allocation", Error = problem, Obstacle = TaskObstacle.Allocation };
-            batch.Update(task with { Status = status });
+            batch.Update(UnplacedTasks.WithoutRoom(task) with { Status = status });
         }
     }
 

@@ -26,12 +26,25 @@ internal static class UnplacedTasks
             Status = pending.Status with { State = TaskState.New },
         };
 
+    /// <summary>Room that was found for the task itself goes to others if it gets no address. A slot's place stays.</summary>
+    internal static SwarmTask WithoutRoom(SwarmTask task) =>
+        task.KeptPlace?.TaskId == task.Id ? task with { KeptPlace = null, PlacementReason = null } : task;
+
     /// <summary>
     /// Returns a task like this one that waits for a node. On a full network, this one then waits with it. Thousands would otherwise pass
     /// the last free address on, one commit at a time.
     /// </summary>
-    internal static SwarmTask? AheadOf(StoreView view, SwarmTask task) =>
-        task is { SlotHadNode: false, KeptPlace: null } ? view.Tasks.In(BySpec)[SpecOf(task)].FirstOrDefault() : null;
+    internal static SwarmTask? AheadOf(StoreView view, SwarmTask task)
+    {
+        if (task is not { SlotHadNode: false, KeptPlace: null } || view.Tasks.In(BySpec)[SpecOf(task)].FirstOrDefault() is not { } other)
+        {
+            return null;
+        }
+
+        // This one may have had room since the other was last tried, and would get it again and again.
+        var isOutdated = task.Status.Obstacle == TaskObstacle.Allocation && other.Meta.Version <= task.Meta.Version;
+        return isOutdated ? null : other;
+    }
 
     private static string SpecOf(SwarmTask task) => $"{task.ServiceId} {task.SpecVersion} {task.NodeId}";
 }

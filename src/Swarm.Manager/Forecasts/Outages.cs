@@ -1,3 +1,4 @@
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Forecasts.Rehearsals;
 using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
@@ -53,15 +54,21 @@ internal sealed class Outages
 
     private bool IsChance(StoreView view, Service service, List<SwarmTask> stopped, bool isDown)
     {
-        // Only an update stops its tasks as a group. A drain stops each as soon as its successor is prepared, so one may be back in time.
+        var slots = stopped.Select(task => SlotKey.Of(task, service.Spec.Mode)).ToHashSet();
         if (isDown)
         {
-            return stopped.Count > 1 && service.Update?.Phase != UpdatePhase.Running;
+            // Only an update stops its tasks as a group. Otherwise the first slot that stops may be back in time.
+            var hasMovingData = stopped.SelectMany(new VolumeMap(view).Of).Any(volume => volume.Move is not null);
+            var areStoppedSingly = stopped.Count > 1 && (hasMovingData || service.Update?.Phase != UpdatePhase.Running);
+            return areStoppedSingly || view.TasksOfService(service.Id).Any(IsReturningInOtherSlot);
         }
 
         // Tasks that stop together do not wait for the new task of another slot, which an ideal node has started just in time.
-        var slots = stopped.Select(task => SlotKey.Of(task, service.Spec.Mode)).ToHashSet();
         return Serving(view, service.Id).All(IsNewInOtherSlot) && ServingTasks.StopTogether(view, service);
+
+        bool IsReturningInOtherSlot(SwarmTask task) =>
+            task is { DesiredState: <= TaskState.Running, SlotHadNode: true, Status.Obstacle: not TaskObstacle.NoNode }
+            && !slots.Contains(SlotKey.Of(task, service.Spec.Mode));
 
         bool IsNewInOtherSlot(SwarmTask task) => !IsUp(_before.Tasks.Find(task.Id)) && !slots.Contains(SlotKey.Of(task, service.Spec.Mode));
     }

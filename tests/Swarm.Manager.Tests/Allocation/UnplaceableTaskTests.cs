@@ -53,16 +53,34 @@ public sealed class UnplaceableTaskTests : AllocationScenario
     }
 
     [Fact]
-    public void A_task_that_has_room_keeps_it_while_it_waits_for_an_address()
+    public void A_task_that_gets_no_address_leaves_its_room_to_others()
     {
         CreateWorkers("10.1.0.0/28", replicas: 10);
         Service("web", 8, ["one"]);
         Cluster.Node("node1");
         CatchUp();
-        Assert.Equal(3, Waiting.Count(task => task is { KeptPlace.NodeId: "node1", Status.Obstacle: TaskObstacle.Allocation }));
+        Assert.All(Waiting, task => Assert.Equal((null, TaskObstacle.Allocation), (task.KeptPlace, task.Status.Obstacle)));
 
         Update("web", spec => spec with { Replicas = 1 });
         Assert.Equal(6, Addresses("worker").Count());
+        Assert.Equal(4, Waiting.Count(task => task is { Networks.IsEmpty: true, Status.Obstacle: TaskObstacle.NoNode }));
+    }
+
+    [Fact]
+    public void Replicas_that_wait_for_an_address_do_not_hold_up_an_update()
+    {
+        Network("one", "10.1.0.0/29");
+        Service("worker", 6, ["one"]);
+        Assert.Equal(2, Waiting.Count());
+
+        Update("worker", spec => spec with { Task = spec.Task with { ForceUpdate = 1 } });
+        for (var round = 0; round < 10; round++)
+        {
+            CatchUp();
+            Cluster.Time.Advance(TimeSpan.FromSeconds(6));
+        }
+
+        Assert.Equal(4, Running.Count(task => task.Spec.ForceUpdate == 1));
     }
 
     [Fact]
@@ -71,6 +89,23 @@ public sealed class UnplaceableTaskTests : AllocationScenario
         CreateWorkers("10.1.0.0/29", replicas: 3);
         var before = Cluster.View.Index;
         Update("worker", spec => spec with { Replicas = 300 });
+        Assert.Equal(297, Waiting.Count(task => task.Status.Obstacle == TaskObstacle.NoNode));
+        Assert.InRange(Cluster.View.Index - before, 1, 30);
+    }
+
+    [Fact]
+    public void An_address_that_is_freed_later_does_not_pass_through_all_waiting_tasks()
+    {
+        CreateWorkers("10.1.0.0/29", replicas: 300);
+        Service("web", 1, ["one"]);
+        Cluster.Node("node1");
+        CatchUp();
+        Cluster.Node("node1", node => node with { Spec = node.Spec with { Availability = NodeAvailability.Pause } });
+        var before = Cluster.View.Index;
+
+        Cluster.Write(change => change.Delete(Cluster.View.Services.Find("web")!));
+        CatchUp();
+
         Assert.Equal(297, Waiting.Count(task => task.Status.Obstacle == TaskObstacle.NoNode));
         Assert.InRange(Cluster.View.Index - before, 1, 30);
     }

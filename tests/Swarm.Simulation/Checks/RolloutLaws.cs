@@ -107,7 +107,7 @@ internal sealed class RolloutLaws(SimulatedCluster world)
     }
 
     private static bool HasJustLackedRoom(SwarmTask task, DateTimeOffset now) =>
-        task is { IsPending: true, Status.Error.Length: > 0 }
+        task is { IsPending: true, Status.Error.Length: > 0 } or { SlotHadNode: false, Status.Obstacle: TaskObstacle.Allocation }
         // A task that had given its addresses back gets them again before its node.
         || task.KeptPlace?.TaskId == task.Id
         || (task.Status.State == TaskState.Assigned && task.Meta.UpdatedAt + Unseen > now);

@@ -34,6 +34,10 @@ public sealed class ForecastLawTests(ITestOutputHelper output)
         }
     }
 
+    /// <summary>A move of data and an update each stopped one of two replicas, and the first was back in time.</summary>
+    [Fact]
+    public void A_previously_failing_seed_succeeds() => Simulate(4205, trace: null);
+
     private List<string> Simulate(int seed, Action<string>? trace)
     {
         var world = new SimulatedCluster(seed, machines: 3 + (seed % 2), Scenario.Plain) { IsFaulty = false, ChecksLaws = false };

@@ -103,7 +103,7 @@ internal sealed class Rehearsal
 
             if (commits.Count == 0 && !TrySkipTime())
             {
-                RenewReasons(feed);
+                RenewReasons(feed, limit);
                 IsAtRest = true;
                 yield break;
             }
@@ -111,12 +111,12 @@ internal sealed class Rehearsal
     }
 
     /// <summary>A task keeps the reason of the scheduler's last try, which depends on timing. The reason at rest does not.</summary>
-    private void RenewReasons(StoreFeed feed)
+    private void RenewReasons(StoreFeed feed, long limit)
     {
         if (feed.View.Tasks.Any(WaitingGroup.Takes))
         {
             _scheduler.Reset(feed.View, _clock.Elapsed);
-            while (Turn([_scheduler], feed).Count > 0) { }
+            while (Work < limit && Turn([_scheduler], feed).Count > 0) { }
         }
     }
 

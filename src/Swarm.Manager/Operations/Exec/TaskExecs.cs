@@ -80,7 +80,7 @@ public sealed class TaskExecs(IObjectStore store, INodeWorkClient client)
             throw new ControlException(
                 409,
                 tasks is [var only]
-                    ? $"task {only.Name} is not running: it is {only.Status.State.ToString().ToLowerInvariant()}"
+                    ? $"task {only.Name} is not running: it is {only.ShownState.ToString().ToLowerInvariant()}"
                     : $"no task of {target} is running"
             );
         }

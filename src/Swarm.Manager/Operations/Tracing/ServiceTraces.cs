@@ -204,7 +204,7 @@ internal sealed class ServiceTraces(Action<TraceSpan> emit)
                 [
                     ("swarm.service.name", task.ServiceName),
                     ("swarm.task.name", task.Name),
-                    ("swarm.task.state", NameOf(task.Status.State)),
+                    ("swarm.task.state", NameOf(task.ShownState)),
                     ("swarm.node.id", task.NodeId),
                 ],
             }

@@ -20,7 +20,7 @@ internal static class AddressGate
         }
 
         // An earlier successor that has found no node shows what would become of this one.
-        if (pass.Kept.Exists(slot => slot.Holder is { } holder && pass.IsUnplaceable(holder)))
+        if (pass.Kept.Exists(slot => slot.Holder is { SlotHadNode: true } holder && pass.IsUnplaceable(holder)))
         {
             return false;
         }

@@ -82,11 +82,18 @@ internal class ServiceFacts(StoreView view, Service service, OvercommittedNodes 
         return View.Nodes.Where(node => filters.Accepts(NodeInfo.Of(View, node)));
     }
 
-    /// <summary>Returns whether the scheduler has found no node for the task, and no move of its data is about to change that.</summary>
+    /// <summary>
+    /// Returns whether the scheduler has found no node for the task, and no move of its data is about to change that. A task that waits for
+    /// an address counts too, unless its slot has one to pass on.
+    /// </summary>
     internal bool IsUnplaceable(SwarmTask task) =>
-        task.IsPending
-        && task.Status.Obstacle is TaskObstacle.NoNode or TaskObstacle.VolumeData or TaskObstacle.VolumeSearch or TaskObstacle.FailedMove
-        && Volumes.Of(task).All(volume => volume is { Move: null, PendingCopyId.Length: 0 });
+        task.Status.Obstacle switch
+        {
+            TaskObstacle.Allocation => task is { SlotHadNode: false, Status.State: TaskState.New },
+            TaskObstacle.NoNode or TaskObstacle.VolumeData or TaskObstacle.VolumeSearch or TaskObstacle.FailedMove => task.IsPending
+                && Volumes.Of(task).All(volume => volume is { Move: null, PendingCopyId.Length: 0 }),
+            _ => false,
+        };
 
     internal bool IsHopeless(SwarmTask successor) => successor.Status.State.IsTerminal() || IsUnplaceable(successor);
 

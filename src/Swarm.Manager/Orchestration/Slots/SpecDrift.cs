@@ -77,7 +77,7 @@ internal sealed class SpecDrift(StoreView? view, Service service)
     /// <summary>What the allocator has not given to a task yet will follow the current spec.</summary>
     private bool HasOtherPorts(SwarmTask task)
     {
-        var hasHostPorts = task.ShownState >= TaskState.Pending;
+        var hasHostPorts = task.ShownState >= TaskState.Pending || !task.Status.HostPorts.IsEmpty;
         if (hasHostPorts && !HostPorts.Satisfy(task.Status.HostPorts, HostPorts.Of(service.Spec)))
         {
             return true;

@@ -31,7 +31,9 @@ internal static class SingleTasks
 
     private static void Assign(Draft draft, Turn turn, Outlook outlook, Choice.Found found)
     {
-        var volumes = new VolumePlacement(outlook).RecordsOn(found.Node);
+        // A task without addresses gets only its room, and its volumes when it returns there.
+        var hasAddresses = outlook.Task.Status.State == TaskState.Pending;
+        var volumes = hasAddresses ? new VolumePlacement(outlook).RecordsOn(found.Node) : [];
         if (volumes.Exists(draft.Writes))
         {
             LetWait(draft, outlook, WaitReason.None, outlook.OnlyNode ?? found.Node);

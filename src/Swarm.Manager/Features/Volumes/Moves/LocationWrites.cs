@@ -63,11 +63,8 @@ internal sealed class LocationWrites(VolumeMap map, StoreTransaction? transactio
     /// <summary>Leaves the reasons of other loops alone, which would write them again.</summary>
     private void Explain(SwarmTask task, string reason)
     {
-        if (
-            _explained.Add(task.Id)
-            && task.Status.Error != reason
-            && task.Status is { Error: "" } or { Obstacle: TaskObstacle.VolumeSearch }
-        )
+        var hasNoOtherReason = task.Status is { Error: "" } or { Obstacle: TaskObstacle.VolumeSearch };
+        if (_explained.Add(task.Id) && task.IsPending && hasNoOtherReason && task.Status.Error != reason)
         {
             Transaction.Update(new WaitReason(TaskObstacle.VolumeSearch, reason).ApplyTo(task));
         }
