@@ -41,6 +41,14 @@ public sealed class WaitingExplanationTests
     }
 
     [Fact]
+    public void Rebalance_is_not_advised_if_replicas_that_need_the_same_node_are_in_the_way()
+    {
+        _cluster.Create(2, Reserving(600) with { Placement = new() { Constraints = ["node.id==a"] } });
+
+        Assert.DoesNotContain("rebalance", _cluster.Waiting.Text);
+    }
+
+    [Fact]
     public void Generic_resources_are_counted()
     {
         _cluster.Describe("b", description => description with { Resources = Gpus(2) });

@@ -114,7 +114,20 @@ internal static class SingleTasks
             return reason;
         }
 
-        var advice = $"; `swarm rebalance {outlook.Task.ServiceName}` moves other tasks off node {only.Node.Description.Hostname}";
-        return reason.IsTakenOver || !PossibleNodes.LacksRoom(outlook.Task, only) ? reason : WaitReason.NoNode(reason.Text + advice);
+        if (reason.IsTakenOver || !PossibleNodes.LacksRoom(outlook.Task, only) || IsBlockedByOwnReplicas(outlook, only))
+        {
+            return reason;
+        }
+
+        var advice = $"`swarm rebalance {outlook.Task.ServiceName}` moves other tasks off node {only.Node.Description.Hostname}";
+        return WaitReason.NoNode($"{reason.Text}; {advice}");
+    }
+
+    /// <summary>If it is not data that ties the task, its service's other replicas have no other node either.</summary>
+    private static bool IsBlockedByOwnReplicas(Outlook outlook, NodeInfo only)
+    {
+        var task = outlook.Task;
+        var withOwnReplicas = only.Without(other => other.ServiceId != task.ServiceId, holds: _ => true);
+        return PossibleNodes.OfData(outlook.View, task) is null && !FilterPipeline.OfRoom(task).Accepts(withOwnReplicas);
     }
 }
