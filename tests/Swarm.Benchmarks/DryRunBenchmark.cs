@@ -99,7 +99,7 @@ internal static class DryRunBenchmark
 
         // Like a real cluster, it has ids that no dry run draws.
         var rehearsal = new Rehearsal(store.View, seed: 2);
-        var view = rehearsal.Play(long.MaxValue, default).Last().Commit.View;
+        var view = rehearsal.Play(maxWork: int.MaxValue, default).Last().Commit.View;
         var running = view.Tasks.Count(task => task.Status.State == TaskState.Running);
         return running == Tasks ? view : throw new InvalidOperationException($"{running} of {Tasks} tasks run");
     }
