@@ -4,7 +4,7 @@ namespace Swarm.EndToEnd;
 public sealed class TaskReportTests : TranscriptTest
 {
     [Fact]
-    public async Task Output_of_a_task_with_secrets_or_sent_files_is_only_where_its_error_points()
+    public async Task Error_of_a_task_with_secrets_points_to_its_output_and_masks_that_of_its_health_check()
     {
         await ExpectAsync(
             "0 1 1 1",
@@ -15,10 +15,14 @@ public sealed class TaskReportTests : TranscriptTest
             services:
               secret: {<<: *box, secrets: [pw], command: [cut, "-d;", -f2, /run/secrets/pw, /none]}
               sent: {<<: *box, volumes: ["./pw:/pw:ro"], command: cat /pw /none}
-              sick: {<<: *box, secrets: [pw], command: sleep 99, healthcheck: {test: cat /run/secrets/pw /none, interval: 1s, retries: 1}}
+              sick:
+                <<: *box
+                secrets: [pw]
+                command: sleep 99
+                healthcheck: {test: 'echo denied $$(cut "-d;" -f2 /run/secrets/pw); false', interval: 1s, retries: 1}
             secrets: {pw: {file: pw}}
             END
-            deploy; wait_for '[ $(swarm stack ps shop 2>&1 | tee errors | grep -c "output, run") = 3 ]'
+            deploy; wait_for '[ $(swarm stack ps shop 2>&1 | tee errors | grep -cE "output, run|denied \*{3}") = 3 ]'
             (swarm service ls; swarm stack ps --no-trunc shop; swarm inspect $(swarm stack ps -q shop)) 2>&1 | grep -c hunter22
             grep -o 'swarm service logs [a-z_]*' errors | while read -r remedy; do $remedy 2>&1 | grep -c hunter22; done
             for n in m1 w1; do on $n inspect $(on $n ps -aq -f name=sick); done 2>&1 | grep -c -m1 hunter22

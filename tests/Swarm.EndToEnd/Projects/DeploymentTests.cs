@@ -90,7 +90,7 @@ public sealed class DeploymentTests : ProjectLab
         var failed = await RunAsync(Deploy(Resolve, "--detach=false", "--rollback-on-failure"));
         Assert.Equal(1, failed.ExitCode);
         Assert.Contains("Undoing deployment 2 of stack shop", failed.Error, StringComparison.Ordinal);
-        Assert.Contains("so name the one to undo", (await RunAsync("stack", "rollback", "shop")).Error, StringComparison.Ordinal);
+        Assert.Contains("has no earlier deployment", (await RunAsync("stack", "rollback", "shop")).Error, StringComparison.Ordinal);
         await RefusedAsync("--allow-rejected", Resolve, "--dry-run");
         await RefusedAsync("--allow-rejected", Resolve);
         var allowed = await DeployAsync(Resolve, "--dry-run", "--allow-rejected");
