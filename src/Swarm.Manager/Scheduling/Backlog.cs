@@ -11,16 +11,14 @@ namespace Swarm.Manager.Scheduling;
 /// <summary>Keeps the waiting tasks in groups, and knows which groups are due and what wakes the others.</summary>
 internal sealed class Backlog
 {
-    private readonly Dictionary<GroupKey, WaitingGroup> _groups = [];
+    private readonly Dictionary<GroupKey, WaitingGroup> _groups;
     private readonly SortedSet<WaitingGroup> _due = new(WaitingGroup.Order);
     private readonly Dictionary<WaitingGroup, Sleep> _sleeping = [];
 
     internal Backlog(StoreView view)
     {
-        foreach (var task in view.Tasks)
-        {
-            FollowTask(null, task);
-        }
+        _due.UnionWith(WaitingGroup.Of(view.Tasks.Where(WaitingGroup.Takes)));
+        _groups = _due.ToDictionary(group => group.Key);
     }
 
     internal IReadOnlyCollection<WaitingGroup> Due => _due;

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace Swarm.Manager.Scheduling.State;
 
 /// <summary>
@@ -11,23 +9,26 @@ internal sealed class NodeOrder(LoadKind kind)
 {
     private readonly Dictionary<string, Position> _positions = [];
     private readonly HashSet<NodeInfo> _changed = [];
-    private ImmutableSortedSet<Position>.Builder _sorted = ImmutableSortedSet.CreateBuilder<Position>();
-    private NodeOrder? _origin;
+    private readonly SortedSet<Position> _sorted = [];
+
+    // A fork sorts only the nodes that it has changed. It reads the others from its origin, as far as it needs them.
+    private readonly List<Position> _read = [];
+    private IEnumerator<Position>? _unread;
 
     internal IEnumerable<NodeInfo> Nodes
     {
         get
         {
             Sort();
-            return _sorted.Select(position => position.Node);
+            return (_unread is null ? _sorted : WithInherited()).Select(position => position.Node);
         }
     }
 
-    /// <summary>Returns an order in which forks of the nodes can take their places.</summary>
+    /// <summary>Returns an order in which forks of the nodes can take their places. This one must not change meanwhile.</summary>
     internal NodeOrder Fork()
     {
         Sort();
-        return new(kind) { _origin = this, _sorted = _sorted.ToImmutable().ToBuilder() };
+        return new(kind) { _unread = _sorted.GetEnumerator() };
     }
 
     /// <summary>Marks a node whose counters or capacity have changed, or that was added.</summary>
@@ -46,25 +47,65 @@ internal sealed class NodeOrder(LoadKind kind)
     {
         foreach (var node in _changed)
         {
-            if ((_positions.GetValueOrDefault(node.Id) ?? _origin?._positions.GetValueOrDefault(node.Id)) is { } before)
+            if (_positions.TryGetValue(node.Id, out var before))
             {
                 _sorted.Remove(before);
             }
 
-            _sorted.Add(_positions[node.Id] = new(kind.Of(node), node.Active, node));
+            _sorted.Add(_positions[node.Id] = new(kind.Of(node), node.Active, node.Id, node));
         }
 
         _changed.Clear();
     }
 
-    private sealed record Position(int Load, int Active, NodeInfo Node) : IComparable<Position>
+    private IEnumerable<Position> WithInherited()
     {
-        public int CompareTo(Position? other) =>
+        var own = _sorted.GetEnumerator();
+        var hasOwn = own.MoveNext();
+        foreach (var inherited in Inherited())
+        {
+            for (; hasOwn && own.Current.CompareTo(inherited) < 0; hasOwn = own.MoveNext())
+            {
+                yield return own.Current;
+            }
+
+            yield return inherited;
+        }
+
+        for (; hasOwn; hasOwn = own.MoveNext())
+        {
+            yield return own.Current;
+        }
+    }
+
+    /// <summary>Returns the nodes of the origin that this fork has not changed. It passes over each of the others only once.</summary>
+    private IEnumerable<Position> Inherited()
+    {
+        _read.RemoveAll(position => _positions.ContainsKey(position.Id));
+        foreach (var position in _read)
+        {
+            yield return position;
+        }
+
+        while (_unread!.MoveNext())
+        {
+            if (!_positions.ContainsKey(_unread.Current.Id))
+            {
+                _read.Add(_unread.Current);
+                yield return _unread.Current;
+            }
+        }
+    }
+
+    /// <summary>It has all that a comparison needs, because reading the nodes would take most of the time of a search.</summary>
+    private readonly record struct Position(int Load, int Active, string Id, NodeInfo Node) : IComparable<Position>
+    {
+        public int CompareTo(Position other) =>
             other switch
             {
-                _ when Load != other!.Load => Load - other.Load,
+                _ when Load != other.Load => Load - other.Load,
                 _ when Active != other.Active => Active - other.Active,
-                _ => string.CompareOrdinal(Node.Id, other.Node.Id),
+                _ => string.CompareOrdinal(Id, other.Id),
             };
     }
 }
