@@ -94,9 +94,7 @@ internal static class JobSlots
 
     /// <summary>Returns whether a task of an earlier iteration or of a removed slot may be running, so that no slot may begin.</summary>
     internal static bool HasLeftovers(ServicePass pass) =>
-        pass
-            .View.TasksOfService(pass.Service.Id)
-            .Any(task => (pass.HasDrifted(task) || task.DesiredState == TaskState.Remove) && JobTasks.MayBeRunning(pass.View, task));
+        pass.Tasks.Any(task => (pass.HasDrifted(task) || task.DesiredState == TaskState.Remove) && JobTasks.MayBeRunning(pass.View, task));
 
     /// <summary>Starts a task in a slot. It waits until previous tasks of the slot have stopped.</summary>
     internal static void Start(ServicePass pass, SlotKey key) =>

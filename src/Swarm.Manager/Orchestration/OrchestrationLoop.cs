@@ -124,6 +124,12 @@ internal sealed class OrchestrationLoop(Random random) : ControlLoop
                 return;
         }
 
+        // Nothing more fits into the transaction, and the next pass follows at once.
+        if (pass.Batch.Overflowed)
+        {
+            return;
+        }
+
         var slots = pass.Kept.ConvertAll(slot => SlotClassifier.Classify(pass, slot));
         pass.ExpireAt(slots.Min(slot => slot.Deadline));
         if (Store(pass, RollingUpdate.Judge(pass, slots)))

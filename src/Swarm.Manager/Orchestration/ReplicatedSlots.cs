@@ -54,7 +54,7 @@ internal static class ReplicatedSlots
         }
 
         // Applications make names and volumes from the number, so a slot whose last task is still stopping is waited for.
-        var busy = pass.View.TasksOfService(pass.Service.Id).Where(task => !pass.IsStopped(task)).Select(task => task.Slot);
+        var busy = pass.Tasks.Where(task => !pass.IsStopped(task)).Select(task => task.Slot);
         var free = numbers.Except(occupied.Select(slot => slot.Key.Number)).Take(int.CreateSaturating(missing)).Except(busy);
         var model = SlotRevision.OfNew(pass);
         foreach (var number in free.TakeWhile(_ => pass.Batch.HasRoom(1)))

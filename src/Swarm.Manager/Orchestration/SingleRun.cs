@@ -22,7 +22,7 @@ internal static class SingleRun
 
     internal static void Apply(ServicePass pass)
     {
-        var task = pass.View.TasksOfService(pass.Service.Id).FirstOrDefault();
+        var task = pass.Tasks.FirstOrDefault();
         if (task is { DesiredState: <= TaskState.Running, Status.State: <= TaskState.Running })
         {
             if (ReasonToStop(pass, task) is { } reason)

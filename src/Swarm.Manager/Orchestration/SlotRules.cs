@@ -14,7 +14,7 @@ internal static class SlotRules
         var budget = new Budget(pass, slots);
 
         // An update begins where it has nothing to lose.
-        foreach (var state in slots.OrderBy(state => pass.RankOf(state.Slot)).TakeWhile(_ => !pass.Batch.Overflowed))
+        foreach (var state in slots.Where(MayNeedWork).OrderBy(state => pass.RankOf(state.Slot)).TakeWhile(_ => !pass.Batch.Overflowed))
         {
             if (state.Slot.Holder is { } holder && !state.Slot.Live.Any(pass.IsTouched))
             {
@@ -28,6 +28,10 @@ internal static class SlotRules
     /// <summary>Returns whether the last task ended and the restart policy allows no other. The slot then stays until an update.</summary>
     internal static bool IsExhausted(ServicePass pass, Slot slot) =>
         slot is { Holder: null, LastHolder: { } last } && !MayFollow(pass, slot, last);
+
+    /// <summary>Most slots of a large service have one task, which has been released and stays.</summary>
+    private static bool MayNeedWork(SlotState state) =>
+        state is not { Condition: SlotCondition.Steady, Slot.Tasks: [{ DesiredState: TaskState.Running, IsRelocating: false }] };
 
     private static void Apply(ServicePass pass, SlotState state, SwarmTask holder, Budget budget)
     {

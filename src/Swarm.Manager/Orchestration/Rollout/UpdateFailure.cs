@@ -91,7 +91,12 @@ internal static class UpdateFailure
             return isExcused || pass.IsSteady(slot, TimeSpan.Zero) ? [] : [last];
         }
 
-        // A late crash counts if it is repeated, if no user attends the update, and in a canary.
+        return slot.Tasks.Any(NodeHealth.EndedByItself) ? CrashesIn(pass, slot) : [];
+    }
+
+    /// <summary>A late crash counts if it is repeated, if no user attends the update, and in a canary.</summary>
+    private static IEnumerable<SwarmTask> CrashesIn(ServicePass pass, Slot slot)
+    {
         var crashes = slot.Tasks.Where(task => pass.Update.Includes(task) && !pass.IsStale(task) && HasCrashed(pass, task)).ToList();
         var isStrict = crashes.Count > 1 || AutomaticOf(pass) is not null || CanaryLabel.Limits(pass.Service);
         return crashes.Where(task => task.DesiredState <= TaskState.Running && (isStrict || task.Uptime <= pass.Update.FailureTime));

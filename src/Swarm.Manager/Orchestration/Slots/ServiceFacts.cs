@@ -22,8 +22,10 @@ internal class ServiceFacts(StoreView view, Service service, OvercommittedNodes 
 
     internal DateTimeOffset Now { get; } = now;
 
+    internal SwarmTask[] Tasks { get; } = [.. view.TasksOfService(service.Id)];
+
     /// <summary>All slots that have tasks which are not being removed.</summary>
-    internal SortedDictionary<SlotKey, Slot> Slots { get; } = Slot.Of(view, service);
+    internal SortedList<SlotKey, Slot> Slots => field ??= Slot.Of(Tasks, Service.Spec.Mode);
 
     internal UpdateTerms Update { get; } = new(service);
 

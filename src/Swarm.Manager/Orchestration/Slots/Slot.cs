@@ -25,7 +25,7 @@ internal sealed class Slot
     private Slot(SlotKey key, SwarmTask[] tasks)
     {
         Array.Sort(tasks, ByAge);
-        var live = Array.FindAll(tasks, task => task.DesiredState <= TaskState.Running);
+        var live = Array.TrueForAll(tasks, IsLive) ? tasks : Array.FindAll(tasks, IsLive);
         (Key, Tasks, Live) = (key, tasks, live);
         (Holder, Successor) = live is [var only] ? (only, null) : RolesIn(live);
     }
@@ -52,17 +52,28 @@ internal sealed class Slot
     /// <summary>The last task that has ended by itself.</summary>
     internal SwarmTask? LastEnded => Holders.LastOrDefault(NodeHealth.EndedByItself);
 
-    internal static SortedDictionary<SlotKey, Slot> Of(StoreView view, Service service)
+    internal static SortedList<SlotKey, Slot> Of(StoreView view, Service service) => Of(view.TasksOfService(service.Id), service.Spec.Mode);
+
+    internal static SortedList<SlotKey, Slot> Of(IEnumerable<SwarmTask> ofService, ServiceMode mode)
     {
-        SortedDictionary<SlotKey, Slot> slots = [];
-        var tasks = view.TasksOfService(service.Id).Where(task => task.DesiredState != TaskState.Remove);
-        foreach (var slot in tasks.GroupBy(task => SlotKey.Of(task, service.Spec.Mode)))
+        var tasks = ofService.Where(task => task.DesiredState != TaskState.Remove).ToArray();
+        var keys = Array.ConvertAll(tasks, task => SlotKey.Of(task, mode));
+        Array.Sort(keys, tasks);
+
+        SortedList<SlotKey, Slot> slots = new(keys.Length);
+        for (int first = 0, next = 1; first < keys.Length; next++)
         {
-            slots.Add(slot.Key, new(slot.Key, slot.ToArray()));
+            if (next == keys.Length || keys[next] != keys[first])
+            {
+                slots.Add(keys[first], new(keys[first], tasks[first..next]));
+                first = next;
+            }
         }
 
         return slots;
     }
+
+    private static bool IsLive(SwarmTask task) => task.DesiredState <= TaskState.Running;
 
     private static int ByAge(SwarmTask one, SwarmTask other) =>
         one.Meta.CreatedAt != other.Meta.CreatedAt
