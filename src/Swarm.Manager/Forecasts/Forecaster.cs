@@ -7,8 +7,8 @@ namespace Swarm.Manager.Forecasts;
 /// <summary>Answers dry runs. It makes the request on a copy of the state, lets the real loops carry it out, and compares.</summary>
 public static class Forecaster
 {
-    /// <summary>The most records that the loops read in one dry run. That takes a few seconds.</summary>
-    internal const long MaxWork = 1_000_000;
+    /// <summary>The most records that the loops read in one dry run. That takes up to a second.</summary>
+    internal const long MaxWork = 400_000;
 
     /// <param name="change">
     /// Makes the request on the copy, and its exceptions pass through. The loops run only when it has returned, so it must not wait for

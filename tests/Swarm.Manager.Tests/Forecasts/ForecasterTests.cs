@@ -101,6 +101,15 @@ public sealed class ForecasterTests
     }
 
     [Fact]
+    public async Task Dry_run_has_work_enough_for_ten_thousand_new_tasks()
+    {
+        var forecast = await _cluster.TryAsync(_cluster.Create(Spec("web", 10_000)));
+
+        Assert.Equal(10_000, forecast.Slots.Count(slot => slot.Action == SlotAction.Start));
+        Assert.Empty(forecast.Caveats);
+    }
+
+    [Fact]
     public async Task Cluster_that_is_changing_already_gets_a_caveat_and_its_changes_are_listed()
     {
         await _cluster.Create(Spec("early", 1))(_cluster.Loops.Store);

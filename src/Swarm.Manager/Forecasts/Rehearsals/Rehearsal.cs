@@ -93,7 +93,7 @@ internal sealed class Rehearsal
             if (commits.Count == 0)
             {
                 isLate = true;
-                commits = Turn(_nodes, feed);
+                commits = Answers(feed);
             }
 
             foreach (var commit in commits)
@@ -118,6 +118,14 @@ internal sealed class Rehearsal
             _scheduler.Reset(feed.View, _clock.Elapsed);
             while (Work < limit && Turn([_scheduler], feed).Count > 0) { }
         }
+    }
+
+    /// <summary>The nodes answer at once, even if their reports fill several transactions.</summary>
+    private List<StoreCommit> Answers(StoreFeed feed)
+    {
+        var commits = Turn(_nodes, feed);
+        var haveMore = commits.Exists(commit => commit.Changes.Length == StoreTransaction.MaxChanges);
+        return haveMore ? [.. commits, .. Answers(feed)] : commits;
     }
 
     /// <summary>Lets each of the loops decide once.</summary>
