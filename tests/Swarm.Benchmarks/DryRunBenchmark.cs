@@ -46,7 +46,7 @@ internal static class DryRunBenchmark
                 await Forecaster.RunAsync(view, change, default);
                 return (Process.GetCurrentProcess().TotalProcessorTime - before).TotalSeconds;
             });
-            var extent = forecast.Caveats.Contains(Caveats.Unfinished) ? $" (lists only the first {forecast.Slots.Count:N0})" : "";
+            var extent = forecast.IsFinished ? "" : $" (lists only the first {forecast.Slots.Count:N0})";
             results.Add($"dry run with 100 nodes and 10,000 tasks: {what}{extent}", samples, "s");
         }
     }

@@ -130,6 +130,19 @@ public sealed class ActionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Drain_with_too_many_steps_is_confirmed_although_another_service_takes_some_of_its_work()
+    {
+        await _page.Services.UpdateAsync("web", Web.Meta.Version, Web.Spec with { Replicas = 500 }, CancellationToken.None);
+        await AddAsync(NodeState.Ready, [.. Enumerable.Range(1, 500).Select(slot => TaskOf($"t{slot}", (ulong)slot))]);
+        var (_, shown) = await _page.SendAsync(_page.Tokens, "actions/drain/a");
+        var other = SpecWith("key") with { Annotations = new() { Name = "other" }, Replicas = 1_000 };
+        await _page.Services.CreateAsync(other, CancellationToken.None);
+
+        Assert.Contains("too many steps", shown, StringComparison.Ordinal);
+        Assert.Equal(303, (await _page.SendAsync(_page.Tokens, "actions/drain/a", FormOf(shown))).Status);
+    }
+
+    [Fact]
     public async Task Drain_with_an_outdated_preview_only_shows_the_new_one()
     {
         await AddAsync(NodeState.Ready, TaskOf("t1", 1), TaskOf("t2", 2));

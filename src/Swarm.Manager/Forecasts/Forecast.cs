@@ -6,6 +6,9 @@ public sealed record Forecast(IReadOnlyList<SlotChange> Slots, IReadOnlyList<Dat
     /// <summary>Sentences on what the forecast cannot say, as when the cluster is changing already.</summary>
     public IReadOnlyList<string> Caveats { get; init; } = [];
 
+    /// <summary>False if the change has too many steps, so that the lists have only the first ones.</summary>
+    public bool IsFinished { get; init; } = true;
+
     /// <summary>The services to which other things may happen than the lists say. For all others, the lists are complete.</summary>
     public IReadOnlyList<string> UncertainServices { get; init; } = [];
 }

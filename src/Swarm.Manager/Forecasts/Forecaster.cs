@@ -7,7 +7,7 @@ namespace Swarm.Manager.Forecasts;
 /// <summary>Answers dry runs. It makes the request on a copy of the state, lets the real loops carry it out, and compares.</summary>
 public static class Forecaster
 {
-    /// <summary>The most records that the loops read in one dry run. That takes up to a second.</summary>
+    /// <summary>The records that the loops may read in one dry run, unless the cluster is very large. That takes up to a second.</summary>
     internal const long MaxWork = 400_000;
 
     /// <param name="change">
@@ -79,5 +79,6 @@ public static class Forecaster
             Slots = [.. forecast.Slots.Where(slot => slot.Action != SlotAction.Wait)],
             Outages = [.. forecast.Outages.Select(outage => outage with { Lasts = false })],
             Caveats = [.. forecast.Caveats, Caveats.Unfinished],
+            IsFinished = false,
         };
 }

@@ -29,7 +29,7 @@ internal static class SlotRules
     internal static bool IsExhausted(ServicePass pass, Slot slot) =>
         slot is { Holder: null, LastHolder: { } last } && !MayFollow(pass, slot, last);
 
-    /// <summary>Most slots of a large service have one task, which has been released and stays.</summary>
+    /// <summary>A slot needs nothing if its only task has been released and stays. Most slots of a large service are like that.</summary>
     private static bool MayNeedWork(SlotState state) =>
         state is not { Condition: SlotCondition.Steady, Slot.Tasks: [{ DesiredState: TaskState.Running, IsRelocating: false }] };
 

@@ -38,10 +38,15 @@ internal sealed record Preview(Html Text, string Digest)
 
     /// <summary>
     /// Caveats, certainty and the nodes that tasks go to change with any other service that rolls, which must not keep an operator from
-    /// acting.
+    /// acting. So does the step at which an unfinished forecast ends.
     /// </summary>
     private static IEnumerable<string> EffectsOn(string nodeId, Forecast forecast)
     {
+        if (!forecast.IsFinished)
+        {
+            return ["unfinished"];
+        }
+
         var slots = forecast.Slots.Where(slot => slot.FromNodeId == nodeId || slot.ToNodeId == nodeId).ToList();
         var data = forecast.Data.Where(item => item.FromNodeId == nodeId || item.ToNodeId == nodeId);
         var services = slots.Select(slot => slot.Service).ToHashSet();

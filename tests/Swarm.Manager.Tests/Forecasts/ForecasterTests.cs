@@ -110,6 +110,18 @@ public sealed class ForecasterTests
     }
 
     [Fact]
+    public async Task Size_of_the_cluster_does_not_use_up_the_work_of_a_small_change()
+    {
+        await _cluster.StartAsync(Spec("large", 1_000));
+        var nowhere = Spec("web", 1) with { Task = Spec("web", 1).Task with { Placement = new() { Constraints = ["node.id==none"] } } };
+
+        var forecast = await _cluster.TryAsync(_cluster.Create(nowhere), maxWork: 1_000);
+
+        Assert.Equal(SlotAction.Wait, Assert.Single(forecast.Slots).Action);
+        Assert.Empty(forecast.Caveats);
+    }
+
+    [Fact]
     public async Task Cluster_that_is_changing_already_gets_a_caveat_and_its_changes_are_listed()
     {
         await _cluster.Create(Spec("early", 1))(_cluster.Loops.Store);

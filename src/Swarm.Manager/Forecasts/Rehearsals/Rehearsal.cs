@@ -31,6 +31,9 @@ internal sealed class Rehearsal
     /// <summary>A turn of a loop counts as this many records, so that turns which read nothing end too.</summary>
     private const int TurnCost = 10;
 
+    /// <summary>The first turns read all tasks several times, so a large cluster gets at least this much work for each.</summary>
+    private const int MinWorkPerTask = 20;
+
     /// <summary>No real id comes from this seed, because daemons seed their ids by chance, and simulations by small numbers.</summary>
     private const int Seed = int.MaxValue;
 
@@ -85,7 +88,8 @@ internal sealed class Rehearsal
         }
 
         // Starting the loops reads the whole cluster, which must not use up the work of a large one.
-        var (limit, isLate) = (Work + maxWork, false);
+        var allowed = Math.Max(maxWork, (long)MinWorkPerTask * feed.View.Tasks.Count);
+        var (limit, isLate) = (Work + allowed, false);
         while (Work < limit)
         {
             cancellation.ThrowIfCancellationRequested();
@@ -93,7 +97,7 @@ internal sealed class Rehearsal
             if (commits.Count == 0)
             {
                 isLate = true;
-                commits = Answers(feed);
+                commits = Turn(_nodes, feed);
             }
 
             foreach (var commit in commits)
@@ -103,39 +107,39 @@ internal sealed class Rehearsal
 
             if (commits.Count == 0 && !TrySkipTime())
             {
-                RenewReasons(feed, limit);
-                IsAtRest = true;
+                IsAtRest = TryRenewReasons(feed, allowed);
                 yield break;
             }
         }
     }
 
     /// <summary>A task keeps the reason of the scheduler's last try, which depends on timing. The reason at rest does not.</summary>
-    private void RenewReasons(StoreFeed feed, long limit)
+    private bool TryRenewReasons(StoreFeed feed, long maxWork)
     {
-        if (feed.View.Tasks.Any(WaitingGroup.Takes))
+        if (!feed.View.Tasks.Any(WaitingGroup.Takes))
         {
-            _scheduler.Reset(feed.View, _clock.Elapsed);
-            while (Work < limit && Turn([_scheduler], feed).Count > 0) { }
+            return true;
         }
+
+        _scheduler.Reset(feed.View, _clock.Elapsed);
+        var limit = Work + maxWork;
+        while (Work < limit && Turn([_scheduler], feed).Count > 0) { }
+
+        return Work < limit;
     }
 
-    /// <summary>The nodes answer at once, even if their reports fill several transactions.</summary>
-    private List<StoreCommit> Answers(StoreFeed feed)
-    {
-        var commits = Turn(_nodes, feed);
-        var haveMore = commits.Exists(commit => commit.Changes.Length == StoreTransaction.MaxChanges);
-        return haveMore ? [.. commits, .. Answers(feed)] : commits;
-    }
-
-    /// <summary>Lets each of the loops decide once.</summary>
+    /// <summary>Lets each of the loops decide once. The nodes answer together, even if that takes several transactions.</summary>
     private List<StoreCommit> Turn(ControlLoop[] loops, StoreFeed feed)
     {
         List<StoreCommit> commits = [];
         foreach (var loop in loops)
         {
-            Decide(loop);
-            feed.Read(Observe, _ => throw new InvalidOperationException("a rehearsal has missed a commit of its own"));
+            bool hasMore;
+            do
+            {
+                hasMore = Decide(loop);
+                feed.Read(Observe, _ => throw new InvalidOperationException("a rehearsal has missed a commit of its own"));
+            } while (hasMore && _nodes.Contains(loop));
         }
 
         return commits;
@@ -152,7 +156,8 @@ internal sealed class Rehearsal
     }
 
     /// <summary>Like the leader, it tries smaller batches after a refusal, and lets the others pass a change that never fits.</summary>
-    private void Decide(ControlLoop loop)
+    /// <returns>Whether the loop has more changes than its transaction could take.</returns>
+    private bool Decide(ControlLoop loop)
     {
         for (var limit = StoreTransaction.MaxChanges; limit > 0; limit /= 2)
         {
@@ -161,16 +166,13 @@ internal sealed class Rehearsal
             loop.Decide(view, batch, view.Now, _clock.Elapsed);
             if (batch.IsEmpty || _store.Commit(batch.Transaction).IsCommitted)
             {
-                return;
+                return batch.Overflowed;
             }
 
             loop.Rejected();
         }
 
-        if (loop.Postpone(Horizon * 2) is not null)
-        {
-            Decide(loop);
-        }
+        return loop.Postpone(Horizon * 2) is not null && Decide(loop);
     }
 
     private bool TrySkipTime()

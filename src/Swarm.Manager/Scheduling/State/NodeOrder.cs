@@ -24,7 +24,7 @@ internal sealed class NodeOrder(LoadKind kind)
         }
     }
 
-    /// <summary>Returns an order in which forks of the nodes can take their places. This one must not change meanwhile.</summary>
+    /// <summary>Returns an order in which forks of the nodes can take their places. Its origin must not change meanwhile.</summary>
     internal NodeOrder Fork()
     {
         Sort();
@@ -78,7 +78,7 @@ internal sealed class NodeOrder(LoadKind kind)
         }
     }
 
-    /// <summary>Returns the nodes of the origin that this fork has not changed. It passes over each of the others only once.</summary>
+    /// <summary>Returns the nodes of the origin that this fork has not changed. A changed node is passed over only once.</summary>
     private IEnumerable<Position> Inherited()
     {
         _read.RemoveAll(position => _positions.ContainsKey(position.Id));
@@ -97,7 +97,7 @@ internal sealed class NodeOrder(LoadKind kind)
         }
     }
 
-    /// <summary>It has all that a comparison needs, because reading the nodes would take most of the time of a search.</summary>
+    /// <summary>A position has all that a comparison needs, because reading the nodes would take most of the time of a search.</summary>
     private readonly record struct Position(int Load, int Active, string Id, NodeInfo Node) : IComparable<Position>
     {
         public int CompareTo(Position other) =>
