@@ -190,7 +190,7 @@ publish_cross() {
         "-p:InitFlags=--target=$target" "-p:ObjCopyName=$target-objcopy"
 }
 
-dotnet_root() { dotnet --list-runtimes | sed -n 's|^Microsoft.NETCore.App 10\..* \[\(.*\)/shared/.*|\1|p' | tail -n 1; }
+dotnet_root() { dotnet --list-runtimes | sed -n 's|^Microsoft.NETCore.App 11\..* \[\(.*\)/shared/.*|\1|p' | tail -n 1; }
 
 # artifacts/swarm leads to the binary that ./swarm runs.
 link_latest() {

@@ -43,7 +43,7 @@ busybox_is_static() {
     command -v busybox >/dev/null 2>&1 && ! LC_ALL=C ldd "$(command -v busybox)" >/dev/null 2>&1
 }
 
-is_sdk() { "$1" --list-sdks 2>/dev/null | grep '^10\.' >/dev/null; }
+is_sdk() { "$1" --list-sdks 2>/dev/null | grep '^11\.' >/dev/null; }
 
 # Microsoft's script installs into ~/.dotnet and leaves the PATH alone, and sudo resets both the PATH and HOME.
 require_sdk() {
@@ -54,7 +54,7 @@ require_sdk() {
         export DOTNET_ROOT=$folder PATH=$folder:$PATH
         return 0
     done
-    die "the .NET SDK 10 is missing: install it (https://dot.net/10) so that 'dotnet --list-sdks' lists a 10.x"
+    die "the .NET SDK 11 is missing: install it (https://dot.net/11) so that 'dotnet --list-sdks' lists an 11.x"
 }
 
 # The packages whose names differ from Debian's.

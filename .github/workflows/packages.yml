@@ -19,7 +19,7 @@ jobs:
           fetch-depth: 0 # The version counts commits.
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - run: ./swarm package
       - name: The programs need no newer glibc than the installation guide says
         run: |

@@ -79,21 +79,20 @@ internal readonly struct FormatterSource : IEquatable<FormatterSource>
 
             namespace Swarm.Generated;
 
-            internal sealed class {{name}} : global::MessagePack.Formatters.IMessagePackFormatter<{{fullName}}{{nullable}}>
+            internal sealed class {{name}} : global::Swarm.Model.IRecordFormatter<{{fullName}}{{nullable}}>
             {
                 private static readonly {{fullName}} Default = new();
 
-                public void Serialize(ref global::MessagePack.MessagePackWriter writer, {{fullName}}{{nullable}} value, global::MessagePack.MessagePackSerializerOptions options)
+                public void Write(ref global::SerializerFoundation.BufferWriterWriteBuffer writer, {{fullName}}{{nullable}} value)
                 {
-            {{(reference ? "        if (value is null)\n        {\n            writer.WriteNil();\n            return;\n        }\n" : "")}}
+            {{(reference ? "        if (value is null)\n        {\n            WriteNil(ref writer);\n            return;\n        }\n" : "")}}
                     WriteArrayHeader(ref writer, {{length}}{{(versioned ? " + global::Swarm.Model.UnknownFields.CountOf(value.Unknown)" : "")}});
             {{write}}{{(versioned ? "        value.Unknown?.Write(ref writer);\n" : "")}}    }
 
-                public {{fullName}}{{nullable}} Deserialize(ref global::MessagePack.MessagePackReader reader, global::MessagePack.MessagePackSerializerOptions options)
+                public {{fullName}}{{nullable}} Read(ref global::SerializerFoundation.ReadOnlySpanReadBuffer reader, int depth)
                 {
             {{(reference ? "        if (TryReadNil(ref reader))\n        {\n            return null;\n        }\n" : "")}}
-                    options.Security.DepthStep(ref reader);
-            {{declare}}{{(versioned ? "        global::Swarm.Model.UnknownFields? unknown = null;\n" : "")}}        var count = ReadArrayHeader(ref reader);
+            {{declare}}{{(versioned ? "        global::Swarm.Model.UnknownFields? unknown = null;\n" : "")}}        var count = ReadRecordHeader(ref reader, depth);
                     for (var i = 0; i < count; i++)
                     {
                         switch (i)
@@ -101,12 +100,11 @@ internal readonly struct FormatterSource : IEquatable<FormatterSource>
             {{read}}                default:
             {{(versioned
                 ? "                    unknown = global::Swarm.Model.UnknownFields.Read(ref reader, count - i);\n                    i = count;"
-                : "                    reader.Skip();")}}
+                : "                    Skip(ref reader);")}}
                                 break;
                         }
                     }
 
-                    reader.Depth--;
                     // Copy the default instance, because a constructor would run the initializers of all properties
                     // that are replaced here.
                     return Default with

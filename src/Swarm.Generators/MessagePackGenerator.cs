@@ -7,9 +7,9 @@ using Microsoft.CodeAnalysis.Text;
 namespace Swarm.Generators;
 
 /// <summary>
-/// Generates an IMessagePackFormatter for every [MessagePackObject] with integer keys, and a module initializer that
-/// registers them with Swarm.Model.Codec. MessagePack 2.5 can only emit formatters at run time, which NativeAOT does
-/// not support. Remove this generator once MessagePack 3 is available.
+/// Generates an IRecordFormatter for every [MessagePackObject] with integer keys, and a module initializer that registers them with
+/// Swarm.Model.Codec. MessagePack's own generator is not used, because stored records have a format and rules of their own: times are
+/// ticks, nil keeps a default, equal values are shared, and a gap in the keys is an error.
 /// </summary>
 [Generator]
 public sealed class MessagePackGenerator : IIncrementalGenerator

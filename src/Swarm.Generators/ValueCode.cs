@@ -17,12 +17,12 @@ internal sealed class ValueCode(ITypeSymbol type, StringBuilder problems, string
         if (Nullable() is { } inner)
         {
             return $"{pad}if ({value} is {{ }} v{depth})\n{pad}{{\n{Of(inner).Write("v" + depth, depth + 1)}{pad}}}\n{pad}else\n"
-                + $"{pad}{{\n{pad}    writer.WriteNil();\n{pad}}}\n";
+                + $"{pad}{{\n{pad}    WriteNil(ref writer);\n{pad}}}\n";
         }
 
         if (type.TypeKind == TypeKind.Enum)
         {
-            return $"{pad}writer.Write(({Underlying()}){value});\n";
+            return $"{pad}Write{Primitive()}(ref writer, ({Underlying().ToDisplayString()}){value});\n";
         }
 
         if (Element("ImmutableArray") is { } element)
@@ -34,19 +34,20 @@ internal sealed class ValueCode(ITypeSymbol type, StringBuilder problems, string
 
         if (Element("ImmutableSortedDictionary") is { } entry)
         {
-            return $"{pad}writer.WriteMapHeader({value}.Count);\n{pad}foreach (var e{depth} in {value})\n{pad}{{\n"
+            return $"{pad}WriteMapHeader(ref writer, {value}.Count);\n{pad}foreach (var e{depth} in {value})\n{pad}{{\n"
                 + $"{pad}    WriteString(ref writer, e{depth}.Key);\n{Of(entry).Write($"e{depth}.Value", depth + 1)}{pad}}}\n";
         }
 
         return _name switch
         {
-            "global::System.DateTimeOffset" => $"{pad}writer.Write({value}.UtcTicks);\n",
-            "global::System.TimeSpan" => $"{pad}writer.Write({value}.Ticks);\n",
+            "global::System.DateTimeOffset" => $"{pad}WriteInt64(ref writer, {value}.UtcTicks);\n",
+            "global::System.TimeSpan" => $"{pad}WriteInt64(ref writer, {value}.Ticks);\n",
             "string" => $"{pad}WriteString(ref writer, {value});\n",
-            _ when Primitive() is not null || _name == "byte[]" => $"{pad}writer.Write({value});\n",
-            _ when shared && IsRecord() => $"{pad}global::Swarm.Model.Codec.WriteShared(ref writer, {value}, options);\n",
-            _ when IsRecord() => $"{pad}global::Swarm.Model.Codec.FormatterOf<{_name}>().Serialize(ref writer, "
-                + $"{value}{(type.IsReferenceType ? "!" : "")}, options);\n",
+            "byte[]" => $"{pad}WriteBytes(ref writer, {value});\n",
+            _ when Primitive() is { } primitive => $"{pad}Write{primitive}(ref writer, {value});\n",
+            _ when shared && IsRecord() => $"{pad}global::Swarm.Model.Codec.WriteShared(ref writer, {value});\n",
+            _ when IsRecord() => $"{pad}global::Swarm.Model.Codec.FormatterOf<{_name}>().Write(ref writer, "
+                + $"{value}{(type.IsReferenceType ? "!" : "")});\n",
             _ => ReportUnsupported(),
         };
     }
@@ -66,13 +67,8 @@ internal sealed class ValueCode(ITypeSymbol type, StringBuilder problems, string
         if (shared)
         {
             return type.IsReferenceType
-                ? $"{pad}{target} = global::Swarm.Model.Codec.ReadShared<{_name}>(ref reader, options){fallback};\n"
+                ? $"{pad}{target} = global::Swarm.Model.Codec.ReadShared<{_name}>(ref reader, depth + 1){fallback};\n"
                 : ReportUnsupported();
-        }
-
-        if (type.TypeKind == TypeKind.Enum)
-        {
-            return $"{pad}{target} = ({_name})reader.{Reader(Underlying())}();\n";
         }
 
         if (Element("ImmutableArray") is { } element)
@@ -91,7 +87,7 @@ internal sealed class ValueCode(ITypeSymbol type, StringBuilder problems, string
         {
             var name = entry.ToDisplayString(SymbolDisplayFormat.FullyQualifiedFormat);
             var builder = $"{Collections}ImmutableSortedDictionary.CreateBuilder<string, {name}>(global::System.StringComparer.Ordinal)";
-            return $"{pad}{{\n{pad}var c{depth} = reader.ReadMapHeader();\n"
+            return $"{pad}{{\n{pad}var c{depth} = ReadMapHeader(ref reader);\n"
                 + $"{pad}if (c{depth} > 0 || {target} is not {{ IsEmpty: true }})\n{pad}{{\n"
                 + $"{pad}    var b{depth} = {builder};\n{pad}    for (var i{depth} = 0; i{depth} < c{depth}; i{depth}++)\n{pad}    {{\n"
                 + $"{pad}        var k{depth} = ReadString(ref reader)!;\n{pad}        {name} x{depth} = default!;\n"
@@ -102,16 +98,15 @@ internal sealed class ValueCode(ITypeSymbol type, StringBuilder problems, string
         return _name switch
         {
             "global::System.DateTimeOffset" =>
-                $"{pad}{target} = new global::System.DateTimeOffset(reader.ReadInt64(), global::System.TimeSpan.Zero);\n",
-            "global::System.TimeSpan" => $"{pad}{target} = new global::System.TimeSpan(reader.ReadInt64());\n",
-            "byte[]" => $"{pad}{target} = reader.ReadBytes() is {{ }} r{depth} ? "
-                + $"global::System.Buffers.BuffersExtensions.ToArray(r{depth}) : {(fallback.Length == 0 ? "null" : target)};\n",
+                $"{pad}{target} = new global::System.DateTimeOffset(ReadInt64(ref reader), global::System.TimeSpan.Zero);\n",
+            "global::System.TimeSpan" => $"{pad}{target} = new global::System.TimeSpan(ReadInt64(ref reader));\n",
+            "byte[]" => $"{pad}{target} = ReadBytes(ref reader){fallback};\n",
             "string" => $"{pad}{target} = ReadString(ref reader){fallback};\n",
-            _ when Primitive() is { } read => $"{pad}{target} = reader.{read}();\n",
+            _ when Primitive() is { } primitive => $"{pad}{target} = checked(({_name})Read{primitive}(ref reader));\n",
             _ when IsRecord() && type.IsValueType =>
-                $"{pad}{target} = global::Swarm.Model.Codec.FormatterOf<{_name}>().Deserialize(ref reader, options);\n",
+                $"{pad}{target} = global::Swarm.Model.Codec.FormatterOf<{_name}>().Read(ref reader, depth + 1);\n",
             _ when IsRecord() =>
-                $"{pad}{target} = global::Swarm.Model.Codec.FormatterOf<{_name}>().Deserialize(ref reader, options){fallback};\n",
+                $"{pad}{target} = global::Swarm.Model.Codec.FormatterOf<{_name}>().Read(ref reader, depth + 1){fallback};\n",
             _ => ReportUnsupported(),
         };
     }
@@ -130,41 +125,20 @@ internal sealed class ValueCode(ITypeSymbol type, StringBuilder problems, string
             ? named.TypeArguments.Last()
             : null;
 
-    private string Underlying() => ((INamedTypeSymbol)type).EnumUnderlyingType!.ToDisplayString();
+    private ITypeSymbol Underlying() => (type as INamedTypeSymbol)?.EnumUnderlyingType ?? type;
 
     private bool IsRecord() => type.GetAttributes().Any(a => a.AttributeClass?.Name == "MessagePackObjectAttribute");
 
+    /// <summary>Returns the type as the methods of FieldCodec name it, if it is a number, an enum or a truth value.</summary>
     private string? Primitive() =>
-        type.SpecialType switch
+        Underlying().SpecialType switch
         {
-            SpecialType.System_Boolean
-            or SpecialType.System_Byte
-            or SpecialType.System_SByte
-            or SpecialType.System_Int16
-            or SpecialType.System_UInt16
-            or SpecialType.System_Int32
-            or SpecialType.System_UInt32
-            or SpecialType.System_Int64
-            or SpecialType.System_UInt64
-            or SpecialType.System_Single
-            or SpecialType.System_Double => Reader(type.ToDisplayString()),
+            SpecialType.System_Boolean => "Boolean",
+            SpecialType.System_SByte or SpecialType.System_Int16 or SpecialType.System_Int32 or SpecialType.System_Int64 => "Int64",
+            SpecialType.System_Byte or SpecialType.System_UInt16 or SpecialType.System_UInt32 or SpecialType.System_UInt64 => "UInt64",
+            SpecialType.System_Single => "Single",
+            SpecialType.System_Double => "Double",
             _ => null,
-        };
-
-    private static string Reader(string keyword) =>
-        keyword switch
-        {
-            "bool" => "ReadBoolean",
-            "byte" => "ReadByte",
-            "sbyte" => "ReadSByte",
-            "short" => "ReadInt16",
-            "ushort" => "ReadUInt16",
-            "int" => "ReadInt32",
-            "uint" => "ReadUInt32",
-            "long" => "ReadInt64",
-            "ulong" => "ReadUInt64",
-            "float" => "ReadSingle",
-            _ => "ReadDouble",
         };
 
     private string ReportUnsupported()

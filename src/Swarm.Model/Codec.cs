@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using MessagePack;
-using MessagePack.Formatters;
+using SerializerFoundation;
 
 namespace Swarm.Model;
 
@@ -10,15 +10,8 @@ namespace Swarm.Model;
 /// integers, missing keys keep the record's default, and unknown keys are preserved by a <see cref="VersionedRecord"/>
 /// and skipped by other types, so that different versions can coexist (docs/decisions/0011-format-compatibility.md).
 /// </summary>
-/// <remarks>
-/// It calls the formatters itself. MessagePackSerializer would link the library's resolvers and System.Linq.Expressions into the program.
-/// </remarks>
 public static class Codec
 {
-    private static readonly MessagePackSerializerOptions Options = new MessagePackSerializerOptions(
-        GeneratedResolver.Instance
-    ).WithSecurity(MessagePackSecurity.UntrustedData);
-
     /// <summary>Maximum size in bytes of the buffer that each thread keeps.</summary>
     private const int MaxScratch = 16 << 10;
 
@@ -35,10 +28,10 @@ public static class Codec
 
     public static void Serialize<T>(IBufferWriter<byte> output, T value)
     {
-        var writer = new MessagePackWriter(output);
+        var writer = new BufferWriterWriteBuffer(output);
         try
         {
-            FormatterOf<T>().Serialize(ref writer, value, Options);
+            FormatterOf<T>().Write(ref writer, value);
         }
         catch (Exception e)
         {
@@ -49,10 +42,21 @@ public static class Codec
     }
 
     /// <exception cref="MessagePackSerializationException">The data is not a valid <typeparamref name="T"/>.</exception>
-    public static T Deserialize<T>(ReadOnlyMemory<byte> bytes) => Read<T>(new MessagePackReader(bytes));
+    public static T Deserialize<T>(ReadOnlyMemory<byte> bytes) => Read<T>(bytes.Span);
 
     /// <inheritdoc cref="Deserialize{T}(ReadOnlyMemory{byte})"/>
-    public static T Deserialize<T>(in ReadOnlySequence<byte> bytes) => Read<T>(new MessagePackReader(bytes));
+    public static T Deserialize<T>(in ReadOnlySequence<byte> bytes)
+    {
+        if (bytes.IsSingleSegment)
+        {
+            return Read<T>(bytes.FirstSpan);
+        }
+
+        var length = checked((int)bytes.Length);
+        using var joined = MemoryPool<byte>.Shared.Rent(length);
+        bytes.CopyTo(joined.Memory.Span);
+        return Read<T>(joined.Memory.Span[..length]);
+    }
 
     /// <summary>
     /// Compares two records by value, including their collections, which record equality compares by reference.
@@ -69,31 +73,29 @@ public static class Codec
     }
 
     /// <summary>Called by the generated module initializers.</summary>
-    public static void Register<T>(IMessagePackFormatter<T> formatter) => Cache<T>.Registered = formatter;
+    public static void Register<T>(IRecordFormatter<T> formatter) => Cache<T>.Registered = formatter;
 
-    /// <summary>
-    /// Returns the formatter of a nested record. Used by generated formatters, because the generic virtual call of a
-    /// resolver would cost more than the value itself.
-    /// </summary>
-    /// <exception cref="FormatterNotRegisteredException">The type is not a [MessagePackObject].</exception>
-    public static IMessagePackFormatter<T> FormatterOf<T>() =>
-        Cache<T>.Registered ?? Find<T>() ?? throw new FormatterNotRegisteredException($"{typeof(T).FullName} has no formatter");
+    /// <summary>Used by generated formatters: returns the formatter of a nested record.</summary>
+    /// <exception cref="NotSupportedException">The type is not a [MessagePackObject].</exception>
+    public static IRecordFormatter<T> FormatterOf<T>() =>
+        Cache<T>.Registered ?? Find<T>() ?? throw new NotSupportedException($"{typeof(T).FullName} has no formatter");
 
     /// <summary>
     /// Used by generated formatters: reads a [Shared] property, returning the same instance for equal values.
     /// </summary>
-    public static T? ReadShared<T>(ref MessagePackReader reader, MessagePackSerializerOptions options)
-        where T : class => SharedValues<T>.Read(ref reader, FormatterOf<T?>(), options);
+    public static T? ReadShared<T>(ref ReadOnlySpanReadBuffer reader, int depth)
+        where T : class => SharedValues<T>.Read(ref reader, FormatterOf<T?>(), depth);
 
     /// <summary>Used by generated formatters: writes a [Shared] property.</summary>
-    public static void WriteShared<T>(ref MessagePackWriter writer, T? value, MessagePackSerializerOptions options)
-        where T : class => SharedValues<T>.Write(ref writer, value, FormatterOf<T?>(), options);
+    public static void WriteShared<T>(ref BufferWriterWriteBuffer writer, T? value)
+        where T : class => SharedValues<T>.Write(ref writer, value, FormatterOf<T?>());
 
-    private static T Read<T>(MessagePackReader reader)
+    private static T Read<T>(ReadOnlySpan<byte> bytes)
     {
+        var reader = new ReadOnlySpanReadBuffer(bytes);
         try
         {
-            return FormatterOf<T>().Deserialize(ref reader, Options);
+            return FormatterOf<T>().Read(ref reader, depth: 0);
         }
         catch (Exception e)
         {
@@ -118,7 +120,7 @@ public static class Codec
         }
     }
 
-    private static IMessagePackFormatter<T>? Find<T>()
+    private static IRecordFormatter<T>? Find<T>()
     {
         // With the JIT, a module initializer runs only when something in the module is used.
         RuntimeHelpers.RunModuleConstructor(typeof(T).Module.ModuleHandle);
@@ -127,17 +129,8 @@ public static class Codec
 
     private static class Cache<T>
     {
-        // Strings use MessagePack's formatter and labels ours; all other formatters register themselves.
-        internal static IMessagePackFormatter<T>? Registered =
-            typeof(T) == typeof(string) ? (IMessagePackFormatter<T>)(object)NullableStringFormatter.Instance
-            : typeof(T) == typeof(ImmutableSortedDictionary<string, string>) ? (IMessagePackFormatter<T>)(object)LabelsFormatter.Instance
-            : null;
-    }
-
-    private sealed class GeneratedResolver : IFormatterResolver
-    {
-        internal static readonly GeneratedResolver Instance = new();
-
-        public IMessagePackFormatter<T>? GetFormatter<T>() => Cache<T>.Registered ?? Find<T>();
+        // The generated formatters register themselves.
+        internal static IRecordFormatter<T>? Registered =
+            new TextFormatter() as IRecordFormatter<T> ?? new LabelsFormatter() as IRecordFormatter<T>;
     }
 }

@@ -1,32 +1,26 @@
 using MessagePack;
-using MessagePack.Formatters;
+using SerializerFoundation;
 
 namespace Swarm.Model;
 
 /// <summary>Reads and writes labels in the same format as the generated formatters.</summary>
-internal sealed class LabelsFormatter : IMessagePackFormatter<ImmutableSortedDictionary<string, string>?>
+internal sealed class LabelsFormatter : IRecordFormatter<ImmutableSortedDictionary<string, string>?>
 {
-    internal static readonly LabelsFormatter Instance = new();
-
     private static readonly ImmutableSortedDictionary<string, string> None = ImmutableSortedDictionary<string, string>.Empty.WithComparers(
         StringComparer.Ordinal
     );
 
-    public void Serialize(
-        ref MessagePackWriter writer,
-        ImmutableSortedDictionary<string, string>? value,
-        MessagePackSerializerOptions options
-    )
+    public void Write(ref BufferWriterWriteBuffer writer, ImmutableSortedDictionary<string, string>? value)
     {
         writer.WriteMapHeader(value?.Count ?? 0);
         foreach (var (name, text) in value ?? None)
         {
-            writer.Write(name);
-            writer.Write(text);
+            writer.WriteString(name);
+            writer.WriteString(text);
         }
     }
 
-    public ImmutableSortedDictionary<string, string>? Deserialize(ref MessagePackReader reader, MessagePackSerializerOptions options)
+    public ImmutableSortedDictionary<string, string>? Read(ref ReadOnlySpanReadBuffer reader, int depth)
     {
         var count = reader.ReadMapHeader();
         if (count == 0)

@@ -1,6 +1,5 @@
-using System.Buffers;
 using MessagePack;
-using MessagePack.Formatters;
+using SerializerFoundation;
 
 namespace Swarm.Model;
 
@@ -23,35 +22,35 @@ internal static class SharedValues<T>
     private static Entry? _last;
 
     /// <summary>Reads the next value, from the cache if possible.</summary>
-    internal static T? Read(ref MessagePackReader reader, IMessagePackFormatter<T?> formatter, MessagePackSerializerOptions options)
+    internal static T? Read(ref ReadOnlySpanReadBuffer reader, IRecordFormatter<T?> formatter, int depth)
     {
         // No serialized value is a prefix of another one.
-        if (Volatile.Read(ref _last) is { } again && reader.Sequence.Slice(reader.Position).FirstSpan.StartsWith(again.Bytes))
+        var unread = reader.GetUnreadSpan();
+        if (Volatile.Read(ref _last) is { } again && unread.StartsWith(again.Bytes))
         {
-            reader.ReadRaw(again.Bytes.Length);
+            reader.Advance(again.Bytes.Length);
             return again.Value;
         }
 
-        var ahead = reader.CreatePeekReader();
+        var ahead = new ReadOnlySpanReadBuffer(unread);
         ahead.Skip();
-        var bytes = reader.Sequence.Slice(reader.Position, ahead.Position);
-        if (bytes.Length > MaxBytes || !bytes.IsSingleSegment)
+        var span = unread[..(int)ahead.BytesConsumed];
+        if (span.Length > MaxBytes)
         {
-            return formatter.Deserialize(ref reader, options);
+            return formatter.Read(ref reader, depth);
         }
 
-        var span = bytes.FirstSpan;
         var hash = new HashCode();
         hash.AddBytes(span);
         ref var entry = ref Entries[hash.ToHashCode() & (Capacity - 1)];
         if (Volatile.Read(ref entry) is { } found && span.SequenceEqual(found.Bytes))
         {
             Volatile.Write(ref _last, found);
-            reader = ahead;
+            reader.Advance(span.Length);
             return found.Value;
         }
 
-        var value = formatter.Deserialize(ref reader, options);
+        var value = formatter.Read(ref reader, depth);
         if (value is not null)
         {
             var created = new Entry(span.ToArray(), value, typeof(T) != typeof(string) && Codec.SerializesTo(value, span));
@@ -63,12 +62,7 @@ internal static class SharedValues<T>
     }
 
     /// <summary>Writes a value. The bytes of the last value read are written without calling the formatter.</summary>
-    internal static void Write(
-        ref MessagePackWriter writer,
-        T? value,
-        IMessagePackFormatter<T?> formatter,
-        MessagePackSerializerOptions options
-    )
+    internal static void Write(ref BufferWriterWriteBuffer writer, T? value, IRecordFormatter<T?> formatter)
     {
         if (value is not null && Volatile.Read(ref _last) is { } again && ReferenceEquals(again.Value, value) && again.IsCanonical)
         {
@@ -76,7 +70,7 @@ internal static class SharedValues<T>
             return;
         }
 
-        formatter.Serialize(ref writer, value, options);
+        formatter.Write(ref writer, value);
     }
 
     /// <param name="IsCanonical">

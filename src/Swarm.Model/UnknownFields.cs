@@ -1,5 +1,5 @@
-using System.Buffers;
 using MessagePack;
+using SerializerFoundation;
 
 namespace Swarm.Model;
 
@@ -22,18 +22,18 @@ public sealed class UnknownFields : IEquatable<UnknownFields>
     public static int CountOf(UnknownFields? fields) => fields?._count ?? 0;
 
     /// <summary>Reads the next <paramref name="count"/> values without interpreting them.</summary>
-    public static UnknownFields Read(ref MessagePackReader reader, int count)
+    public static UnknownFields Read(ref ReadOnlySpanReadBuffer reader, int count)
     {
-        var start = reader.Position;
+        var unread = reader.GetUnreadSpan();
         for (var i = 0; i < count; i++)
         {
             reader.Skip();
         }
 
-        return new UnknownFields(count, reader.Sequence.Slice(start, reader.Position).ToArray());
+        return new UnknownFields(count, unread[..^(int)reader.BytesRemaining].ToArray());
     }
 
-    public void Write(ref MessagePackWriter writer) => writer.WriteRaw(_values);
+    public void Write(ref BufferWriterWriteBuffer writer) => writer.WriteRaw(_values);
 
     public bool Equals(UnknownFields? other) =>
         other is not null && _count == other._count && _values.AsSpan().SequenceEqual(other._values);

@@ -81,10 +81,13 @@ public sealed class LibraryPackageTests : IAsyncLifetime
 
     [Fact]
     [Trait(Needs.Name, Needs.Night)]
-    public async Task Examples_of_the_last_release_pass_unchanged()
+    public async Task Examples_of_the_last_release_pass_with_unchanged_code()
     {
         var archive = $"git -C {Repository()} archive {LastRelease} chaos/examples | tar -xC {_folder.FullName} --strip-components=1";
         await RunAsync("sh", "-ec", archive);
+
+        // This is the upgrade step that the changelog has for programs.
+        await RunAsync("sed", "-i", "s/net10.0/net11.0/", $"{Example}/PageTests.csproj");
         var pages = await RunAsync("git", ["-C", Repository(), "show", .. PagesWithBlocks.Select(page => $"{LastRelease}:{page}")]);
         var blocks = Regex.Matches(pages, @"```csharp\n((?:using [\w.]+;\n)*)(.*?)```", RegexOptions.Singleline);
         File.WriteAllText($"{Example}/Block.cs", BlockContext);
@@ -125,7 +128,7 @@ public sealed class LibraryPackageTests : IAsyncLifetime
         );
         ZipFile.ExtractToDirectory($"{feed}/Swarm.Client.{Version}.nupkg", $"{_folder.FullName}/client");
         Assert.Contains($"\"Swarm.Contracts\" version=\"[{Version}]\"", File.ReadAllText($"{_folder.FullName}/client/Swarm.Client.nuspec"));
-        Assert.Contains("<summary>", File.ReadAllText($"{_folder.FullName}/client/lib/net10.0/Swarm.Client.xml"));
+        Assert.Contains("<summary>", File.ReadAllText($"{_folder.FullName}/client/lib/net11.0/Swarm.Client.xml"));
 
         // Other packages come from this machine's cache, which must not keep those of the test.
         var cache = (await RunAsync("dotnet", "nuget", "locals", "global-packages", "--list")).Split(": ")[^1];
@@ -139,7 +142,7 @@ public sealed class LibraryPackageTests : IAsyncLifetime
             $"-p:RestoreAdditionalProjectFallbackFolders={cache}",
             "-p:NuGetAudit=false"
         );
-        return $"{Example}/bin/Debug/net10.0/PageTests.dll";
+        return $"{Example}/bin/Debug/net11.0/PageTests.dll";
     }
 
     private static async Task<string> RunAsync(string program, params string[] arguments)

@@ -100,6 +100,29 @@ public sealed class CodecTests
     }
 
     [Fact]
+    public async Task Record_is_read_across_the_segments_of_a_pipe()
+    {
+        var bytes = Codec.Serialize(Task with { Id = new string('x', 20_000) });
+        var pipe = new System.IO.Pipelines.Pipe();
+        await pipe.Writer.WriteAsync(bytes, TestContext.Current.CancellationToken);
+        var segments = (await pipe.Reader.ReadAsync(TestContext.Current.CancellationToken)).Buffer;
+
+        Assert.False(segments.IsSingleSegment);
+        Assert.Equal(bytes, Codec.Serialize(Codec.Deserialize<SwarmTask>(segments)));
+    }
+
+    [Fact]
+    public void Records_that_are_nested_without_end_are_refused()
+    {
+        const byte arrayOfOne = 0x91;
+        var nested = Enumerable.Repeat(arrayOfOne, 1_000_000).ToArray();
+
+        var refusal = Assert.Throws<MessagePackSerializationException>(() => Codec.Deserialize<Chain>(nested));
+
+        Assert.Equal("over 500 records are nested", refusal.InnerException!.Message);
+    }
+
+    [Fact]
     public void Deserialized_records_share_equal_values_only()
     {
         var one = Codec.Deserialize<SwarmTask>(Codec.Serialize(Task with { Id = "one", ServiceId = "web" }));
@@ -143,4 +166,11 @@ public sealed class CodecTests
         Assert.Equal(id, Ids.New(new Random(1)));
         Assert.NotEqual(id, Ids.New(new Random(2)));
     }
+}
+
+[MessagePackObject]
+public sealed record Chain
+{
+    [Key(0)]
+    public Chain? Next { get; init; }
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Immutable;
 using System.Reflection;
 using MessagePack;
+using SerializerFoundation;
 using Next = Swarm.Model.Tests.NextVersion;
 
 namespace Swarm.Model.Tests;
@@ -131,19 +132,19 @@ public sealed class MixedVersionTests
         where T : new()
     {
         var known = Codec.Serialize(new T());
-        var reader = new MessagePackReader(known);
+        var reader = new ReadOnlySpanReadBuffer(known);
         var count = reader.ReadArrayHeader();
         var newer = new ArrayBufferWriter<byte>();
-        var writer = new MessagePackWriter(newer);
+        var writer = new BufferWriterWriteBuffer(newer);
         writer.WriteArrayHeader(count + 3);
-        writer.WriteRaw(known.AsSpan((int)reader.Consumed));
+        writer.WriteRaw(known.AsSpan((int)reader.BytesConsumed));
         writer.WriteNil();
         writer.WriteMapHeader(1);
-        writer.Write("deep");
+        writer.WriteString("deep");
         writer.WriteArrayHeader(2);
-        writer.Write(1L << 40);
-        writer.Write("value");
-        writer.Write(2.5);
+        writer.WriteInt64(1L << 40);
+        writer.WriteString("value");
+        writer.WriteDouble(2.5);
         writer.Flush();
 
         Assert.Equal(newer.WrittenSpan.ToArray(), Codec.Serialize(Codec.Deserialize<T>(newer.WrittenMemory)));

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Reflection;
 using MessagePack;
+using SerializerFoundation;
 using Swarm.Model;
 using Swarm.Rpc.Dispatch;
 
@@ -30,23 +31,23 @@ public sealed class MixedVersions
         where T : new()
     {
         var known = Codec.Serialize(new T());
-        var reader = new MessagePackReader(known);
+        var reader = new ReadOnlySpanReadBuffer(known);
         var count = reader.ReadArrayHeader();
         var newer = new ArrayBufferWriter<byte>();
-        var writer = new MessagePackWriter(newer);
+        var writer = new BufferWriterWriteBuffer(newer);
         writer.WriteArrayHeader(count + 2);
-        writer.WriteRaw(known.AsSpan((int)reader.Consumed));
+        writer.WriteRaw(known.AsSpan((int)reader.BytesConsumed));
         writer.WriteMapHeader(1);
-        writer.Write("a newer version's");
-        writer.Write(1);
-        writer.Write("field");
+        writer.WriteString("a newer version's");
+        writer.WriteInt32(1);
+        writer.WriteString("field");
         writer.Flush();
 
         // Known fields have the same values. Messages that are stored (records of the store) may preserve the unknown
         // ones.
-        var back = new MessagePackReader(Codec.Serialize(Codec.Deserialize<T>(newer.WrittenMemory)));
+        var back = new ReadOnlySpanReadBuffer(Codec.Serialize(Codec.Deserialize<T>(newer.WrittenMemory)));
         Assert.InRange(back.ReadArrayHeader(), count, count + 2);
-        Assert.Equal(known[(int)reader.Consumed..], back.Sequence.Slice(back.Position).ToArray()[..(known.Length - (int)reader.Consumed)]);
+        Assert.Equal(known[(int)reader.BytesConsumed..], back.GetUnreadSpan()[..(known.Length - (int)reader.BytesConsumed)]);
     }
 
     private static void AssertReadsOlder<T>()

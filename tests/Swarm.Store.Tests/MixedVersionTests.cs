@@ -1,5 +1,6 @@
 using System.Buffers;
 using MessagePack;
+using SerializerFoundation;
 using Swarm.Model;
 using Swarm.Store.Replication;
 
@@ -223,11 +224,11 @@ public sealed class MixedVersionTests
     private static byte[] OlderTask(string id, string service)
     {
         var bytes = new ArrayBufferWriter<byte>();
-        var writer = new MessagePackWriter(bytes);
+        var writer = new BufferWriterWriteBuffer(bytes);
         writer.WriteArrayHeader(3);
-        writer.Write(id);
+        writer.WriteString(id);
         writer.WriteRaw(Codec.Serialize(new Meta()));
-        writer.Write(service);
+        writer.WriteString(service);
         writer.Flush();
         return bytes.WrittenSpan.ToArray();
     }
@@ -236,13 +237,13 @@ public sealed class MixedVersionTests
     private static byte[] Newer<T>(T record)
     {
         var bytes = Codec.Serialize(record);
-        var reader = new MessagePackReader(bytes);
+        var reader = new ReadOnlySpanReadBuffer(bytes);
         var count = reader.ReadArrayHeader();
         var output = new ArrayBufferWriter<byte>();
-        var writer = new MessagePackWriter(output);
+        var writer = new BufferWriterWriteBuffer(output);
         writer.WriteArrayHeader(count + 1);
-        writer.WriteRaw(bytes.AsSpan((int)reader.Consumed));
-        writer.Write("field of a newer version");
+        writer.WriteRaw(bytes.AsSpan((int)reader.BytesConsumed));
+        writer.WriteString("field of a newer version");
         writer.Flush();
         return output.WrittenSpan.ToArray();
     }

@@ -135,7 +135,11 @@ public sealed class ActionTests : IAsyncLifetime
         await _page.Services.UpdateAsync("web", Web.Meta.Version, Web.Spec with { Replicas = 500 }, CancellationToken.None);
         await AddAsync(NodeState.Ready, [.. Enumerable.Range(1, 500).Select(slot => TaskOf($"t{slot}", (ulong)slot))]);
         var (_, shown) = await _page.SendAsync(_page.Tokens, "actions/drain/a");
-        var other = SpecWith("key") with { Annotations = new() { Name = "other" }, Replicas = 1_000 };
+        var other = SpecWith("key") with
+        {
+            Annotations = new() { Name = "other" },
+            Replicas = 1_000,
+        };
         await _page.Services.CreateAsync(other, CancellationToken.None);
 
         Assert.Contains("too many steps", shown, StringComparison.Ordinal);

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using MessagePack;
+using SerializerFoundation;
 using Swarm.Model;
 
 namespace Swarm.Store.Replication;
@@ -67,7 +68,7 @@ internal sealed class SnapshotRows(bool ofFirstVersion)
 
     private static StoredRow Read(TableKind table, ReadOnlyMemory<byte> bytes)
     {
-        var reader = new MessagePackReader(bytes);
+        var reader = new ReadOnlySpanReadBuffer(bytes.Span);
         if (reader.ReadArrayHeader() != StoreSnapshot.RowFields)
         {
             throw new InvalidDataException("invalid object format in the snapshot");
@@ -81,7 +82,7 @@ internal sealed class SnapshotRows(bool ofFirstVersion)
             CreatedAt = new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero),
             UpdatedAt = new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero),
             Name = reader.ReadString(),
-            Body = reader.ReadBytes()?.ToArray() ?? [],
+            Body = FieldCodec.ReadBytes(ref reader) ?? [],
         };
     }
 }

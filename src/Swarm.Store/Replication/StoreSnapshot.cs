@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using MessagePack;
+using SerializerFoundation;
 
 namespace Swarm.Store.Replication;
 
@@ -76,14 +77,14 @@ internal static class StoreSnapshot
 
     private static void Write(ArrayBufferWriter<byte> output, StoredRow row)
     {
-        var writer = new MessagePackWriter(output);
+        var writer = new BufferWriterWriteBuffer(output);
         writer.WriteArrayHeader(RowFields);
-        writer.Write(row.Id);
-        writer.Write(row.Version);
-        writer.Write(row.CreatedAt.UtcTicks);
-        writer.Write(row.UpdatedAt.UtcTicks);
-        writer.Write(row.Name);
-        writer.Write(row.Body);
+        writer.WriteString(row.Id);
+        writer.WriteInt64(row.Version);
+        writer.WriteInt64(row.CreatedAt.UtcTicks);
+        writer.WriteInt64(row.UpdatedAt.UtcTicks);
+        writer.WriteString(row.Name);
+        writer.WriteBinary(row.Body);
         writer.Flush();
     }
 }

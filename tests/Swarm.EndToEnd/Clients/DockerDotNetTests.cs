@@ -34,7 +34,7 @@ public sealed class DockerDotNetTests : IAsyncLifetime
         var id = await StartAsync(PrintLoop);
         Assert.False(await _client.Containers.StartContainerAsync(id, new ContainerStartParameters()));
         Assert.True((await _client.Containers.InspectContainerAsync(id)).State!.Running);
-        Assert.NotEmpty((await _client.Containers.ListProcessesAsync(id, new ContainerListProcessesParameters())).Processes);
+        Assert.NotEmpty((await _client.Containers.ListProcessesAsync(id, new ContainerListProcessesParameters())).Processes!);
 
         var statistics = new ProgressRecorder<ContainerStatsResponse>();
         await _client.Containers.GetContainerStatsAsync(

@@ -11,8 +11,8 @@ public sealed class LauncherTests
         chown -R nobody clone
         fake() { printf '#!/bin/bash\n%s\n' "$2" > "fakes/$1"; chmod 755 fakes "fakes/$1"; }
         fake dotnet 'case $1 in
-            --list-sdks) echo 10.0.100 ;;
-            --list-runtimes) echo "Microsoft.NETCore.App 10.0.0 [/sdk/shared/App]" ;;
+            --list-sdks) echo 11.0.100 ;;
+            --list-runtimes) echo "Microsoft.NETCore.App 11.0.0 [/sdk/shared/App]" ;;
             publish) until [ "$1" = -o ]; do shift; done; echo "exec echo built by $(id -un)" | install -D /dev/stdin "$2/swarm" ;;
             esac'
         export PATH=$PWD/fakes:$PATH XDG_CACHE_HOME=$PWD/cache

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using MessagePack;
+using SerializerFoundation;
 using Swarm.Images;
 
 namespace Swarm.Engine.Logs.Forwarding;
@@ -44,16 +45,16 @@ internal sealed class FluentTarget(LogSource source, LogConnection connection, b
     public ValueTask SendAsync(LogLine line, CancellationToken cancellation)
     {
         var buffer = new ArrayBufferWriter<byte>();
-        var writer = new MessagePackWriter(buffer);
+        var writer = new BufferWriterWriteBuffer(buffer);
         var isPartial = LogSource.IsPartial(line);
         writer.WriteArrayHeader(3);
-        writer.Write(source.Tag);
+        writer.WriteString(source.Tag);
         WriteTime(ref writer, line.Time);
         writer.WriteMapHeader(4 + (isPartial ? 1 : 0) + source.Attributes.Count);
         Write(ref writer, "container_id", source.Container.Id);
         Write(ref writer, "container_name", "/" + source.Container.Name);
         Write(ref writer, "source", line.IsStderr ? "stderr" : "stdout");
-        writer.Write("log");
+        writer.WriteString("log");
         writer.WriteString(LogSource.Message(line).Span);
         if (isPartial)
         {
@@ -71,19 +72,19 @@ internal sealed class FluentTarget(LogSource source, LogConnection connection, b
 
     public void Dispose() => connection.Dispose();
 
-    private static void Write(ref MessagePackWriter writer, string name, string value)
+    private static void Write(ref BufferWriterWriteBuffer writer, string name, string value)
     {
-        writer.Write(name);
-        writer.Write(value);
+        writer.WriteString(name);
+        writer.WriteString(value);
     }
 
     /// <summary>Writes seconds, or the protocol's EventTime with nanoseconds.</summary>
-    private void WriteTime(ref MessagePackWriter writer, DateTimeOffset time)
+    private void WriteTime(ref BufferWriterWriteBuffer writer, DateTimeOffset time)
     {
         var seconds = time.ToUnixTimeSeconds();
         if (!isPrecise)
         {
-            writer.Write(seconds);
+            writer.WriteInt64(seconds);
             return;
         }
 
@@ -93,6 +94,7 @@ internal sealed class FluentTarget(LogSource source, LogConnection connection, b
             value.AsSpan(sizeof(uint)),
             (uint)(time.Ticks % TimeSpan.TicksPerSecond * TimeSpan.NanosecondsPerTick)
         );
-        writer.WriteExtensionFormat(new ExtensionResult(EventTime, value));
+        writer.WriteExtHeader(EventTime, value.Length);
+        writer.WriteRaw(value);
     }
 }

@@ -218,11 +218,12 @@ public sealed class LogTargetTests : IDisposable
             return MessagePackSerializer.ConvertToJson(message);
         }
 
-        var reader = new MessagePackReader(message);
+        using var reader = new MessagePackReader(message);
         Assert.Equal(3, reader.ReadArrayHeader());
         var tag = reader.ReadString();
-        var time = reader.ReadExtensionFormat();
-        var record = MessagePackSerializer.ConvertToJson(message.AsMemory((int)reader.Consumed));
-        return $"""["{tag}",[{time.TypeCode},"{Convert.ToHexString(time.Data.FirstSpan)}"],{record}]""";
+        var (type, length) = reader.ReadExtHeader();
+        var time = reader.ReadRaw(length);
+        var record = MessagePackSerializer.ConvertToJson(reader.ReadRaw());
+        return $"""["{tag}",[{type},"{Convert.ToHexString(time)}"],{record}]""";
     }
 }
