@@ -8,7 +8,7 @@ test_needs=(
     "${debian_needs[@]}" slirp4netns:slirp4netns fuse-overlayfs:fuse-overlayfs pgrep:procps runc:runc openssl:openssl
     ssh-agent:openssh-client shellcheck:shellcheck newuidmap:uidmap git:git xz:xz-utils skopeo:skopeo
     iptables-nft:iptables "${network_needs[@]}" curl:curl pebble:pebble /usr/bin/mypy:mypy chromium:chromium python3/docker:python3-docker
-    /usr/aarch64-linux-gnu/include/linux:linux-libc-dev-arm64-cross npm:npm pytest-3:python3-pytest faketime:faketime
+    /usr/aarch64-linux-gnu/include/linux:linux-libc-dev-arm64-cross pytest-3:python3-pytest faketime:faketime
     cfssl:golang-cfssl mkfs.xfs:xfsprogs
 )
 
@@ -25,7 +25,7 @@ has_docker_28() { [[ -x $clients/docker/bin/docker || $(docker --version 2>/dev/
 
 # Lets the tests find what is fetched, now or in an earlier run.
 use_tools() {
-    PATH=$clients/docker/bin:$PATH:/usr/sbin:$unpacked/usr/bin
+    PATH=$clients/docker/bin:$clients/node/bin:$PATH:/usr/sbin:$unpacked/usr/bin
     export DOCKERODE=$clients/dockerode-$dockerode_version/node_modules/dockerode DOCKER_PLUGINS
     for DOCKER_PLUGINS in /usr/{libexec,lib}/docker/cli-plugins "$clients/docker-plugins/bin"; do
         if has_plugins; then break; fi
@@ -57,6 +57,22 @@ fetch_linter() {
     is_there "$1" || from_conda "$root/artifacts/linters/$1" "$1"
 }
 
+has_node_26() { [[ $(node --version 2>/dev/null) =~ ^v([0-9]+) ]] && ((BASH_REMATCH[1] >= 26)) && is_there npm; }
+
+provide_node() {
+    PATH=$clients/node/bin:$PATH
+    has_node_26 || from_conda "$clients/node" nodejs=26
+}
+
+# in_release COMMIT ARGUMENT...: runs ./swarm in a clone of an earlier release, below artifacts. Those up to 1.4 need the .NET SDK 10.
+in_release() {
+    local clone=$root/artifacts/release-$1 sdk=$root/artifacts/dotnet-10
+    [ -d "$clone" ] || { git clone --quiet --no-checkout "$root" "$clone" && git -C "$clone" checkout --quiet "$1"; } || return 1
+    dotnet --list-sdks | grep '^10\.' >/dev/null || [ -x "$sdk/lib/dotnet/dotnet" ] || from_conda "$sdk" dotnet-sdk=10 || return 1
+    if [ -d "$sdk" ]; then local -x DOTNET_ROOT=$sdk/lib/dotnet; fi
+    "$clone/swarm" "${@:2}"
+}
+
 fetch_dockerode() {
     local stage=$clients/.stage
     say "fetching dockerode"
@@ -76,6 +92,7 @@ provide_tools() {
     has_docker_28 || from_conda "$clients/docker" docker-cli=28.3 || is_complete=no
     unpack_missing docker docker.io
     has_plugins || from_conda "$clients/docker-plugins" docker-buildx docker-compose || is_complete=no
+    provide_node || is_complete=no
     [ -d "$DOCKERODE" ] || fetch_dockerode || is_complete=no
     [ "$1" = yes ] || [ $is_complete = yes ] || die "no test may skip itself in this run, but tools are missing (see above)"
 }
