@@ -3,10 +3,8 @@ using Swarm.Compose.Conversion;
 namespace Swarm.Compose.Mounts;
 
 /// <summary>A way in which a plan would lose or corrupt data.</summary>
-internal abstract record DataLoss
+internal closed record DataLoss
 {
-    private DataLoss() { }
-
     /// <summary>A service would no longer find the data of an earlier mount, its own or that of the service that it replaces.</summary>
     internal sealed record Detachment(StackService Service, PlacedMount Old, LossRemedy Remedy) : DataLoss;
 

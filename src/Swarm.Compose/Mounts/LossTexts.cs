@@ -31,7 +31,6 @@ internal static class LossTexts
                 $"{DangerOf(mount, writer)}. Use another source, or run `swarm service rm {writer}` first",
             DataLoss.UnselectedWriter(var mount, var writer) =>
                 $"{DangerOf(mount, writer)}. It keeps that mount until it is deployed, so name {writer} too",
-            _ => throw new UnreachableException(),
         };
 
     private static string TextOf(LossRemedy remedy, PlacedMount old, string stack) =>

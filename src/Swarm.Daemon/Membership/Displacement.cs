@@ -53,10 +53,8 @@ internal static class Displacement
 }
 
 /// <summary>What a node knows at each of the moments at which its log may be in danger.</summary>
-internal abstract record DisplacementFacts
+internal closed record DisplacementFacts
 {
-    private DisplacementFacts() { }
-
     /// <summary>The node is about to take a role from a cluster.</summary>
     internal sealed record Following(bool HasMissedRecovery, bool IsAmongManagers) : DisplacementFacts;
 

@@ -7,10 +7,8 @@ using Swarm.Store;
 
 namespace Swarm.Manager.Scheduling.Planning;
 
-internal abstract record Choice
+internal closed record Choice
 {
-    private Choice() { }
-
     internal sealed record Found(NodeInfo Node, PlacementReason Reason) : Choice;
 
     internal sealed record Nowhere(WaitReason Reason) : Choice;

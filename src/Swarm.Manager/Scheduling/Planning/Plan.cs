@@ -10,7 +10,7 @@ namespace Swarm.Manager.Scheduling.Planning;
 internal sealed record Plan(IReadOnlyList<Decision> Decisions, IReadOnlyList<WaitingGroup> Admitted, Remainder Remainder);
 
 /// <param name="Task">The task as it is stored.</param>
-internal abstract record Decision(SwarmTask Task)
+internal closed record Decision(SwarmTask Task)
 {
     internal abstract bool ChangesTask { get; }
 

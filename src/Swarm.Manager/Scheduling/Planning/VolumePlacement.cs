@@ -7,10 +7,8 @@ using Swarm.Store;
 namespace Swarm.Manager.Scheduling.Planning;
 
 /// <summary>Where the volumes of a task let it run.</summary>
-internal abstract record VolumeVerdict
+internal closed record VolumeVerdict
 {
-    private VolumeVerdict() { }
-
     /// <summary>The task has no volume to itself.</summary>
     internal sealed record Unbound : VolumeVerdict;
 

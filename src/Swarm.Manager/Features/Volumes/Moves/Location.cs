@@ -3,10 +3,8 @@ using Swarm.Model;
 namespace Swarm.Manager.Features.Volumes.Moves;
 
 /// <summary>What a <see cref="VolumeSearch"/> has decided for a claim. Its record has a place, but lacks the new user.</summary>
-internal abstract record Location
+internal closed record Location
 {
-    private Location() { }
-
     /// <summary>The task uses a record that is on its node, or whose services can share a node with it.</summary>
     internal sealed record Join(ServiceVolume Volume) : Location;
 
