@@ -14,6 +14,7 @@ public static unsafe partial class DirectoryCalls
     public const int O_CREAT = 0x40;
     public const int O_EXCL = 0x80;
     public const int O_NONBLOCK = 0x800;
+    private const int F_SETFL = 4;
     public const int O_CLOEXEC = 0x8_0000;
     public const int O_PATH = 0x20_0000;
 
@@ -126,7 +127,7 @@ public static unsafe partial class DirectoryCalls
             errno = fd < 0 ? Marshal.GetLastPInvokeError() : 0;
             if (fd >= 0)
             {
-                return new SafeFileHandle((nint)fd, ownsHandle: true);
+                return Blocking(new SafeFileHandle((nint)fd, ownsHandle: true), flags);
             }
 
             if (errno != EAGAIN || attempt == MaxRetries)
@@ -145,7 +146,24 @@ public static unsafe partial class DirectoryCalls
         var buffer = stackalloc byte[PathMax];
         var handle = openat(folder, Terminated(name, buffer), flags | O_NOFOLLOW | O_CLOEXEC, 0b110_000_000);
         errno = handle.IsInvalid ? Marshal.GetLastPInvokeError() : 0;
-        return handle.IsInvalid ? null : handle;
+        return handle.IsInvalid ? null : Blocking(handle, flags);
+    }
+
+    /// <summary>
+    /// O_NONBLOCK only keeps the opening of a named pipe from waiting. On a descriptor that still has it, .NET ignores the offsets of reads
+    /// and writes, even in a regular file.
+    /// </summary>
+    private static SafeFileHandle Blocking(SafeFileHandle file, int flags)
+    {
+        if ((flags & O_NONBLOCK) == 0 || fcntl(file, F_SETFL, flags & ~O_NONBLOCK) == 0)
+        {
+            return file;
+        }
+
+        using (file)
+        {
+            throw Failure("fcntl", default);
+        }
     }
 
     /// <summary>Works like lstat(2). Returns false if the name does not exist.</summary>
@@ -337,6 +355,9 @@ public static unsafe partial class DirectoryCalls
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial long syscall(long number, SafeFileHandle folder, byte* path, ulong* how, nint size);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial int fcntl(SafeFileHandle file, int command, int argument);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int statx(SafeFileHandle folder, byte* name, int flags, uint mask, out Stat stat);
