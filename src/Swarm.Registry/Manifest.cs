@@ -20,47 +20,44 @@ public static class MediaTypes
     public static bool IsManifest(string type) => type is OciManifest or DockerManifest;
 }
 
-// Properties below have `set` instead of `init`: the JSON source generator resets missing init-only properties to their
-// type's default instead of keeping the initializer's value.
-
 /// <summary>A reference to a blob (OCI image-spec, descriptor.md).</summary>
 public sealed record Descriptor
 {
     [JsonPropertyName("mediaType")]
-    public string MediaType { get; set; } = "";
+    public string MediaType { get; init; } = "";
 
     [JsonPropertyName("digest")]
-    public string Digest { get; set; } = "";
+    public string Digest { get; init; } = "";
 
     /// <summary>The size of the blob in bytes.</summary>
     [JsonPropertyName("size")]
-    public long Size { get; set; }
+    public long Size { get; init; }
 
     [JsonPropertyName("platform")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public Platform? Platform { get; set; }
+    public Platform? Platform { get; init; }
 
     /// <summary>Other addresses of the blob. A registry accepts such a descriptor without having the blob.</summary>
     [JsonPropertyName("urls")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public List<string>? Urls { get; set; }
+    public List<string>? Urls { get; init; }
 
     [JsonPropertyName("annotations")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public Dictionary<string, string>? Annotations { get; set; }
+    public Dictionary<string, string>? Annotations { get; init; }
 }
 
 public sealed record Platform
 {
     [JsonPropertyName("architecture")]
-    public string Architecture { get; set; } = "";
+    public string Architecture { get; init; } = "";
 
     [JsonPropertyName("os")]
-    public string Os { get; set; } = "";
+    public string Os { get; init; } = "";
 
     [JsonPropertyName("variant")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public string? Variant { get; set; }
+    public string? Variant { get; init; }
 }
 
 /// <summary>An image manifest or an index of manifests, depending on the media type.</summary>
@@ -75,26 +72,26 @@ public sealed record Manifest
     private const int MaxValues = 100_000;
 
     [JsonPropertyName("schemaVersion")]
-    public int SchemaVersion { get; set; }
+    public int SchemaVersion { get; init; }
 
     [JsonPropertyName("mediaType")]
-    public string MediaType { get; set; } = "";
+    public string MediaType { get; init; } = "";
 
     [JsonPropertyName("config")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public Descriptor? Config { get; set; }
+    public Descriptor? Config { get; init; }
 
     [JsonPropertyName("layers")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public List<Descriptor>? Layers { get; set; }
+    public List<Descriptor>? Layers { get; init; }
 
     [JsonPropertyName("manifests")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public List<Descriptor>? Manifests { get; set; }
+    public List<Descriptor>? Manifests { get; init; }
 
     [JsonPropertyName("annotations")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public Dictionary<string, string>? Annotations { get; set; }
+    public Dictionary<string, string>? Annotations { get; init; }
 
     [JsonIgnore]
     public bool IsIndex => MediaTypes.IsIndex(MediaType) || (MediaType.Length == 0 && Manifests is not null);

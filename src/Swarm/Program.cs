@@ -1,7 +1,6 @@
 using Swarm;
 using Swarm.Cli;
 using Swarm.Cli.Sessions;
-using Swarm.Commands.Daemon;
 using Swarm.Daemon;
 using Swarm.Engine.Shim;
 
@@ -12,7 +11,7 @@ if (args is ["shim"])
 }
 
 StandardStreams.DiscardClosedConsole();
-return InvocationName.Read() switch
+return Path.GetFileName(Environment.GetCommandLineArgs()[0]) switch
 {
     "dockerd" => await SwarmCommandLine.InvokeDockerdAsync(args, NodeDaemon.RunAsync),
     "docker" => await new CommandLine("docker", []).RunAsync(args),

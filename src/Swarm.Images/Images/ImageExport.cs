@@ -44,7 +44,7 @@ public sealed class ImageExport(ImageStore store) : IDisposable
         var platform = new ImagePlatform(image.Platform!.Os, image.Platform.Architecture, image.Platform.Variant ?? "");
         var subjects = names.Select(name => Attestation.PackageUrl(name, platform)).DefaultIfEmpty("_");
         var statement = Add(attestation.ToStatement(subjects.Select(name => (name, Digest.Parse(image.Digest)))), Attestation.MediaType);
-        statement.Annotations = new Dictionary<string, string> { [Attestation.TypeAnnotation] = attestation.PredicateType };
+        statement = statement with { Annotations = new() { [Attestation.TypeAnnotation] = attestation.PredicateType } };
         return Attestation.Entry(AddStatements([statement]), image);
     }
 

@@ -98,25 +98,8 @@ public sealed record LabRecord
         Nodes.FirstOrDefault(n => n.Name == name)
         ?? throw new LabException($"lab {Name} has no node '{name}': it has {string.Join(", ", Nodes.Select(n => n.Name))}");
 
-    /// <summary>
-    /// Fills in the fields that a record written by an older version lacks. The JSON reader leaves absent arrays
-    /// uninitialized.
-    /// </summary>
-    public LabRecord Completed() =>
-        this with
-        {
-            Nodes = Nodes.IsDefault ? [] : Nodes,
-            Partition = Partition.IsDefault ? [] : Partition,
-            Cuts =
-                !Cuts.IsDefault ? Cuts
-                : Partition.IsDefault ? []
-                : Network.Partition.Cuts(Partition),
-            Links = Links.IsDefault ? [] : Links,
-            Ports = Ports.IsDefault ? [] : Ports,
-            Folders = Folders.IsDefault ? [] : Folders,
-            Images = Images.IsDefault ? [] : Images,
-            Stacks = Stacks.IsDefault ? [] : Stacks,
-        };
+    /// <summary>A record of an older version has a partition, but not its cuts.</summary>
+    public LabRecord Completed() => Cuts.IsEmpty ? this with { Cuts = Network.Partition.Cuts(Partition) } : this;
 
     /// <summary>Returns the quality of the link from one node to another.</summary>
     public LinkQuality Quality(string from, string to) =>

@@ -76,7 +76,7 @@ internal sealed class FakeImage
     public FakeImage WithLayersElsewhere()
     {
         var manifest = Manifest.Parse(_manifest);
-        manifest.Layers!.ForEach(layer => layer.Urls = ["http://127.0.0.1:1/layer"]);
+        manifest = manifest with { Layers = manifest.Layers!.ConvertAll(layer => layer with { Urls = ["http://127.0.0.1:1/layer"] }) };
         manifest.Layers.ForEach(layer => _blobs.Remove(layer.Digest));
         _manifest = manifest.ToJson();
         return this;
