@@ -112,7 +112,7 @@ public sealed class PeerTlsTests : IDisposable
         var refusal = await Assert.ThrowsAnyAsync<AuthenticationException>(() => HandshakeAsync(PeerTls.Server(manager, _time), client));
         Assert.Equal(
             "certificate of node m expired at 2030-01-02 00:00:00Z (current time on this node: 2031-01-01 00:00:00Z)",
-            refusal.Message
+            refusal.GetBaseException().Message
         );
         ahead.AdjustTime(_time.GetUtcNow());
         Assert.Equal("w", (await HandshakeAsync(PeerTls.Server(manager, _time), client))!.NodeId);

@@ -120,7 +120,9 @@ internal sealed class Scenario
         {
             Flow.Upgraded => 101,
             Flow.Accepted => 202,
-            Flow.Refused => Pick(307, 401, 413),
+
+            // .NET's client splits the challenges of a 401 before it shows them.
+            Flow.Refused => Pick(307, version == "2" ? 403 : 401, 413),
             _ => Pick(200, 200, 204, 206, 302, 304, 404, 500, 502, 599),
         };
         var framing = Pick(Framing.Length, IsEarly ? chunks : Framing.Chunks, IsEarly ? Framing.Length : Framing.Close);
