@@ -25,6 +25,10 @@ if [ -e /usr/local/lib/swarm/files ]; then
     echo "Swarm is installed in /usr/local, which would hide this package. Run /usr/local/lib/swarm/uninstall first." >&2
     exit 1
 fi
+if grep -q '^flags' /proc/cpuinfo && ! grep -qw sse4_2 /proc/cpuinfo; then
+    echo "Swarm needs a processor of the level x86-64-v2. In a virtual machine, choose another processor type than kvm64 or qemu64." >&2
+    exit 1
+fi
 
 %post
 if [ "$1" -eq 1 ]; then /usr/lib/swarm/setup install; else /usr/lib/swarm/setup upgrade; fi

@@ -12,7 +12,8 @@ die() { echo "install.sh: $*" >&2 && exit 1; }
 [ "$(id -u)" -eq 0 ] || die "run it as root"
 [ ! -e /usr/lib/swarm/setup ] || die "the package swarm-engine is installed: upgrade it with a newer package"
 "$here/files/bin/swarm" --version ||
-    die "the program does not run here: it needs the same processor type and glibc $(sh "$here/needed-glibc" "$here/files/bin/swarm")"
+    die "the program does not run here: it needs the same processor type, on x86-64 of the level v2, and glibc" \
+        "$(sh "$here/needed-glibc" "$here/files/bin/swarm")"
 
 missing=
 command -v crun >/dev/null || missing="$missing crun"

@@ -34,6 +34,19 @@ public sealed class LauncherTests
     [InlineData("as_user", "nobody")]
     public Task This_machine_is_accepted(string prefix, string user) => ExpectAsync($"{prefix} clone/swarm lab up", $"built by {user}");
 
+    [Theory]
+    [InlineData("flags : sse2 pni", "Swarm needs a processor of the level x86-64-v2.*\nrefused")]
+    [InlineData("flags : sse2 sse4_2", "accepted")]
+    [InlineData("Features : fp asimd", "accepted")]
+    public Task Package_refuses_a_processor_that_cannot_run_the_program(string line, string result) =>
+        ExpectAsync(
+            $"""
+            echo '{line}' > cpuinfo; mount --bind cpuinfo /proc/cpuinfo
+            sh clone/eng/packaging/deb/preinst 2>&1 && echo accepted || echo refused
+            """,
+            result
+        );
+
     [Fact]
     public Task Missing_module_is_named() =>
         ExpectAsync(
