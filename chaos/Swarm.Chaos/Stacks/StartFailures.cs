@@ -15,8 +15,11 @@ internal sealed class StartFailures(ClusterAccess cluster, StackWatch stack)
     private const int Lines = 10;
     private const string Indent = "\n      ";
 
+    /// <summary>The ids of the services that are no servers. A later look would miss one while its next task runs.</summary>
+    private readonly HashSet<string?> _oneShots = [];
+
     /// <summary>Whether <see cref="AreFinalAsync"/> has found a service that is no server.</summary>
-    public bool HasOneShot { get; private set; }
+    public bool HasOneShot => _oneShots.Count > 0;
 
     /// <summary>Whether it is useless to wait: a service is no server, or each incomplete one has failed many times in a row.</summary>
     public async Task<bool> AreFinalAsync(CancellationToken cancellation)
@@ -25,7 +28,7 @@ internal sealed class StartFailures(ClusterAccess cluster, StackWatch stack)
         {
             // A service may fail until another one, such as its database, is ready.
             var services = await Task.WhenAll(stack.Incomplete.Select(service => TasksAsync(service.Key, cancellation)));
-            HasOneShot = services.Any(IsOneShot);
+            _oneShots.UnionWith(services.Where(IsOneShot).Select(tasks => tasks[0].ServiceID));
             return HasOneShot || (services.Length > 0 && services.All(HasFailedInARow));
         }
         catch (Exception e) when (ClusterAccess.IsNoAnswer(e) && !cancellation.IsCancellationRequested)
@@ -53,7 +56,7 @@ internal sealed class StartFailures(ClusterAccess cluster, StackWatch stack)
             }
 
             var error = tasks.Select(t => t.Status?.Err).FirstOrDefault(e => !string.IsNullOrEmpty(e));
-            if (IsOneShot(tasks))
+            if (_oneShots.Contains(id))
             {
                 error = "it exits with status 0, and is started again. If it should run once, give it `restart: \"no\"`";
             }
