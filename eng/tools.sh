@@ -70,7 +70,8 @@ in_release() {
     [ -d "$clone" ] || { git clone --quiet --no-checkout "$root" "$clone" && git -C "$clone" checkout --quiet "$1"; } || return 1
     dotnet --list-sdks | grep '^10\.' >/dev/null || [ -x "$sdk/lib/dotnet/dotnet" ] || from_conda "$sdk" dotnet-sdk=10 || return 1
     if [ -d "$sdk" ]; then local -x DOTNET_ROOT=$sdk/lib/dotnet; fi
-    "$clone/swarm" "${@:2}"
+    # The global.json of the current directory chooses the SDK.
+    env --chdir "$clone" ./swarm "${@:2}"
 }
 
 fetch_dockerode() {
