@@ -68,7 +68,7 @@ provide_node() {
 in_release() {
     local clone=$root/artifacts/release-$1 sdk=$root/artifacts/dotnet-10
     [ -d "$clone" ] || { git clone --quiet --no-checkout "$root" "$clone" && git -C "$clone" checkout --quiet "$1"; } || return 1
-    dotnet --list-sdks | grep '^10\.' >/dev/null || [ -x "$sdk/lib/dotnet/dotnet" ] || from_conda "$sdk" dotnet-sdk=10 || return 1
+    dotnet --list-sdks | grep '^10\.' >/dev/null || [ -x "$sdk/lib/dotnet/dotnet" ] || from_conda "$sdk" dotnet=10 || return 1
     if [ -d "$sdk" ]; then local -x DOTNET_ROOT=$sdk/lib/dotnet; fi
     # The global.json of the current directory chooses the SDK.
     env --chdir "$clone" ./swarm "${@:2}"
