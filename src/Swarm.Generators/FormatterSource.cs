@@ -85,14 +85,17 @@ internal readonly struct FormatterSource : IEquatable<FormatterSource>
 
                 public void Write(ref global::SerializerFoundation.BufferWriterWriteBuffer writer, {{fullName}}{{nullable}} value)
                 {
-            {{(reference ? "        if (value is null)\n        {\n            WriteNil(ref writer);\n            return;\n        }\n" : "")}}
+            {{(reference
+                ? "        if (value is null)\n        {\n            WriteNil(ref writer);\n            return;\n        }\n"
+                : "")}}
                     WriteArrayHeader(ref writer, {{length}}{{(versioned ? " + global::Swarm.Model.UnknownFields.CountOf(value.Unknown)" : "")}});
             {{write}}{{(versioned ? "        value.Unknown?.Write(ref writer);\n" : "")}}    }
 
                 public {{fullName}}{{nullable}} Read(ref global::SerializerFoundation.ReadOnlySpanReadBuffer reader, int depth)
                 {
             {{(reference ? "        if (TryReadNil(ref reader))\n        {\n            return null;\n        }\n" : "")}}
-            {{declare}}{{(versioned ? "        global::Swarm.Model.UnknownFields? unknown = null;\n" : "")}}        var count = ReadRecordHeader(ref reader, depth);
+            {{declare}}{{(versioned ? "        global::Swarm.Model.UnknownFields? unknown = null;\n" : "")}}
+                    var count = ReadRecordHeader(ref reader, depth);
                     for (var i = 0; i < count; i++)
                     {
                         switch (i)
