@@ -9,16 +9,16 @@ public sealed class Table<T> : IReadOnlyCollection<T>
     where T : class, IStoreObject
 {
     internal static readonly Table<T> Empty = new(
-        ImmutableSortedDictionary.Create<string, Row<T>>(StringComparer.Ordinal),
+        ImmutableSortedDictionary.Create<SortedId, Row<T>>(SortedId.Order),
         ImmutableDictionary.Create<string, string>(StringComparer.Ordinal),
         history: null
     );
 
-    private readonly ImmutableSortedDictionary<string, Row<T>> _byId;
+    private readonly ImmutableSortedDictionary<SortedId, Row<T>> _byId;
     private readonly ImmutableDictionary<string, string> _idByName;
     private ImmutableDictionary<TableIndex<T>, IndexedRecords<T>> _indexes = [];
 
-    private Table(ImmutableSortedDictionary<string, Row<T>> byId, ImmutableDictionary<string, string> idByName, TableHistory? history)
+    private Table(ImmutableSortedDictionary<SortedId, Row<T>> byId, ImmutableDictionary<string, string> idByName, TableHistory? history)
     {
         History = history;
         _byId = byId;
@@ -54,7 +54,7 @@ public sealed class Table<T> : IReadOnlyCollection<T>
 
     /// <summary>Returns the IDs of all records that may differ in another version of the table.</summary>
     public IEnumerable<string> ChangedSince(Table<T> other) =>
-        TableHistory.Between(other.History, History) ?? other._byId.Keys.Union(_byId.Keys);
+        TableHistory.Between(other.History, History) ?? other._byId.Keys.Concat(_byId.Keys).Select(id => id.Text).Distinct();
 
     /// <summary>Returns the same rows as the first version of a table with a history and indexes of its own.</summary>
     internal Table<T> Detached() => History is null ? this : new(_byId, _idByName, new TableHistory(id: "", before: null));
@@ -101,7 +101,7 @@ public sealed class Table<T> : IReadOnlyCollection<T>
     /// <summary>Applies many changes at once without creating a table for each.</summary>
     internal sealed class Builder(Table<T> table)
     {
-        private readonly ImmutableSortedDictionary<string, Row<T>>.Builder _byId = table._byId.ToBuilder();
+        private readonly ImmutableSortedDictionary<SortedId, Row<T>>.Builder _byId = table._byId.ToBuilder();
         private readonly ImmutableDictionary<string, string>.Builder _idByName = table._idByName.ToBuilder();
         private TableHistory? _history = table.History;
 
