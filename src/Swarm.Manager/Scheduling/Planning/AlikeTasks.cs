@@ -14,7 +14,7 @@ internal static class AlikeTasks
         var filters = new FilterPipeline(new(first));
         var spread = draft.CachedSpreadOf(turn.Group);
         var tasksAndOneRival = 1 + (turn.IsForFirstReplica ? 1 : Math.Min(turn.Group.Tasks.Count, draft.FreeWrites));
-        var unused = spread is null ? UnusedNodes(draft, first, filters, tasksAndOneRival) : [];
+        var unused = spread is null ? NodesWithoutReplica(draft, first, filters, tasksAndOneRival) : [];
         WaitReason? lack = null;
         foreach (var task in due)
         {
@@ -45,7 +45,7 @@ internal static class AlikeTasks
     }
 
     /// <summary>Returns the best nodes without a task of the service. They rank before all others, alike for all services.</summary>
-    private static Queue<(NodeInfo Node, Rank Rank)> UnusedNodes(Draft draft, SwarmTask task, FilterPipeline filters, int limit)
+    private static Queue<(NodeInfo Node, Rank Rank)> NodesWithoutReplica(Draft draft, SwarmTask task, FilterPipeline filters, int limit)
     {
         var hasPreferences = !task.Spec.Placement.SpreadOver.IsDefaultOrEmpty;
         if (hasPreferences || task.NodeId.Length > 0)

@@ -8,7 +8,7 @@ namespace Swarm.Manager.Scheduling.Planning;
 /// <param name="Due">The groups whose tasks may get a node now, in their <see cref="WaitingGroup.Order"/>.</param>
 internal sealed record Snapshot(StoreView View, DateTimeOffset Now, NodeTable Nodes, IEnumerable<WaitingGroup> Due)
 {
-    /// <summary>What the last plan had no room for.</summary>
+    /// <summary>What did not fit into the last plan's transaction.</summary>
     internal Remainder Remainder { get; init; } = Remainder.None;
 
     /// <summary>Returns the snapshot of a new leader, for which all waiting tasks are due.</summary>

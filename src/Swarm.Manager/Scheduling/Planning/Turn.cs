@@ -48,8 +48,9 @@ internal sealed record Turn(TurnKind Kind, Admission Admission)
             return [];
         }
 
-        var grants = draft.Grants;
-        return due.TakeWhile(_ => draft.Grants == grants);
+        // The turn ends with its first assignment or claim.
+        var grantsBefore = draft.Grants;
+        return due.TakeWhile(_ => draft.Grants == grantsBefore);
     }
 
     private static bool CanReturn(Draft draft, SwarmTask task) =>

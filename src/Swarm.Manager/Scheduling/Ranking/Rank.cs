@@ -13,7 +13,7 @@ namespace Swarm.Manager.Scheduling.Ranking;
 /// <param name="OfService">Number of tasks of the service on the node.</param>
 /// <param name="Seeded">The node's position in the order that a chaos run has drawn, or 0.</param>
 /// <param name="Load">
-/// Reserved share of the node's CPUs or memory in tenths, whichever is higher; 0 for a task that reserves neither.
+/// The share of the node's CPUs or memory that is reserved, in tenths. Of the resources that the task reserves, the fuller one counts.
 /// </param>
 /// <param name="Active">Number of tasks of all services on the node.</param>
 internal readonly record struct Rank(Doubt Doubt, int[] OfBranches, int OfService, int Seeded, int Load, int Active, string NodeId)

@@ -14,7 +14,10 @@ internal enum HoldKind
 /// <summary>Room on a node that is set aside for a task, so that no other gets it.</summary>
 internal sealed record Hold(HoldKind Kind, SwarmTask Task, KeptPlace Room)
 {
-    /// <summary>Whether the slot's earlier task has left the room. Until then, the hold only counts as a replica on its node.</summary>
+    /// <summary>
+    /// Whether the slot's earlier task has left the room. Until then, <see cref="KeptPlaces"/> leaves its id out, and the hold only counts
+    /// as a replica on its node.
+    /// </summary>
     internal bool IsVacant => Room.TaskId.Length > 0;
 
     /// <summary>The task as if it needed just this room.</summary>
