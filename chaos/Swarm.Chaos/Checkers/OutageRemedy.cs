@@ -72,7 +72,7 @@ internal static class OutageRemedy
         }
 
         var passed = outage.To - fault.Start;
-        var check = passed >= delay + service.FirstCheck ? service.FirstCheck : TimeSpan.Zero;
+        var check = !service.IsCheckedEarly && passed >= delay + service.FirstCheck ? service.FirstCheck : TimeSpan.Zero;
         if (passed < delay || (delay + check) * 2 < outage.Length)
         {
             return null;

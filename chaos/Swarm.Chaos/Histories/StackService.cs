@@ -12,8 +12,11 @@ public sealed record StackService(string Name, int? Replicas, bool HasHealthChec
     /// </summary>
     public TimeSpan? RestartDelay { get; init; }
 
-    /// <summary>The time from a container's start to its first health check. It gets no requests before.</summary>
+    /// <summary>The longest time from a container's start to its first health check. It gets no requests before.</summary>
     public TimeSpan FirstCheck { get; init; }
+
+    /// <summary>Whether its description gives no reason for that wait. An empty volume of its image may still cause it.</summary>
+    internal bool IsCheckedEarly { get; init; }
 
     /// <summary>Whether `start_interval` decides that time, and not `interval`.</summary>
     internal bool HasStartPeriod { get; init; }

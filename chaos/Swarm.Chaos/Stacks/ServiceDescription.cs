@@ -29,6 +29,7 @@ internal static class ServiceDescription
                 : template.RestartPolicy?.Delay == 0 ? TimeSpan.Zero
                 : Duration(template.RestartPolicy?.Delay) ?? DefaultRestartDelay,
             FirstCheck = hasCheck ? FirstCheck(check!) : TimeSpan.Zero,
+            IsCheckedEarly = check?.StartInterval is not > 0 && (template.ContainerSpec.Mounts ?? []).All(mount => mount.ReadOnly == true),
             HasStartPeriod = check?.StartPeriod > 0,
             Data = [.. (template.ContainerSpec.Mounts ?? []).Where(IsLocalData).Select(mount => mount.Target!)],
             KeptData =

@@ -22,8 +22,7 @@ public sealed record HealthState
     public ImmutableArray<HealthProbe> Log { get; set; } = [];
 
     /// <summary>Returns the state after another probe.</summary>
-    /// <param name="forgiving">Whether the container is in its start period, in which failures do not count until the
-    /// first success.</param>
+    /// <param name="forgiving">Whether a failure does not count, as in the start period.</param>
     public HealthState After(HealthProbe probe, int retries, bool forgiving)
     {
         ImmutableArray<HealthProbe> log = [.. Log.TakeLast(MaximumLog - 1), probe];
@@ -32,7 +31,7 @@ public sealed record HealthState
             return new HealthState { Status = Healthy, Log = log };
         }
 
-        if (Status == Starting && forgiving)
+        if (forgiving)
         {
             return this with { Log = log };
         }

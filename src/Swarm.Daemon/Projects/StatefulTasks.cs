@@ -17,6 +17,10 @@ internal sealed class StatefulTasks(ContainerEngine engine, ProjectFiles project
 
     internal static bool BeganEmpty(ContainerRecord container) => container.Config.Labels?.ContainsKey(BeganEmptyLabel) == true;
 
+    /// <summary>The image may have filled a new volume with a few files, so that only the label shows that it began empty.</summary>
+    internal static bool MayProbeEarly(ContainerRecord container) =>
+        container.Config.Healthcheck is not null && !BeganEmpty(container) && !EmptyData.IsMountedBy(container);
+
     /// <param name="request">With all mounts of the container.</param>
     /// <param name="isChecked">Whether the container has a health check.</param>
     internal ContainerCreateRequest Complete(SwarmTask task, ContainerCreateRequest request, bool isChecked)
@@ -57,7 +61,6 @@ internal sealed class StatefulTasks(ContainerEngine engine, ProjectFiles project
         request is { Hostname: null or "", HostConfig.NetworkMode: not "host" }
         && !task.Spec.Container.Mounts.Any(mount => MountPaths.HasDockerSocket(mount.Source));
 
-    /// <summary>Empty files, such as .gitkeep, are no data.</summary>
     private bool IsEmpty(MountRequest mount)
     {
         // A device is not mounted yet.
@@ -67,18 +70,6 @@ internal sealed class StatefulTasks(ContainerEngine engine, ProjectFiles project
         }
 
         var root = mount.Type == "bind" ? engine.BindSources.PathOf(mount.Source!) : engine.Volumes.DataPath(mount.Source!);
-        var folder = new DirectoryInfo(Path.Join(root, mount.VolumeOptions?.Subpath));
-        try
-        {
-            return !Path.Exists(folder.FullName)
-                || (
-                    folder.Exists
-                    && folder.EnumerateFileSystemInfos().All(entry => entry is FileInfo { Length: 0 } or { Name: "lost+found" })
-                );
-        }
-        catch (UnauthorizedAccessException)
-        {
-            return false; // a file server may keep root out
-        }
+        return EmptyData.IsAt(Path.Join(root, mount.VolumeOptions?.Subpath)) == true;
     }
 }

@@ -138,6 +138,7 @@ internal sealed class ContainerExecutor(
             );
             taskImages.NoteUse(container.Record.ImageId);
             projects.Start(task, container.Record);
+            container.ProbesEarly = StatefulTasks.MayProbeEarly(container.Record);
             await engine.Lifecycle.StartAsync(container, cancellation);
             await WaitForHoldsAsync(task, HoldStage.Report, container.Id, isOver: () => !container.State.IsRunning, cancellation);
             return StatusOf(container);

@@ -50,6 +50,9 @@ public sealed class Container
         internal set => _health = value;
     }
 
+    /// <summary>Whether its next run is probed early and often until it is healthy. A restarted daemon does not know that.</summary>
+    public bool ProbesEarly { get; set; }
+
     /// <summary>Completes when the container is found unhealthy in this run. It is renewed when the container is first healthy.</summary>
     public Task BecameUnhealthy => UnhealthySource.Task;
 

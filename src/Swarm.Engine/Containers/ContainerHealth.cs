@@ -66,32 +66,38 @@ internal sealed partial class ContainerHealth(
     /// <param name="isAdopted">The health is unknown, so an additional probe comes at once. Only its success counts.</param>
     private async Task ProbeAsync(Container container, HealthPlan plan, bool isAdopted, CancellationTokenSource cancel)
     {
+        // A frozen container cannot answer. That neither counts against it nor uses up its start period.
         var (started, excused) = (container.State.StartTimestamp ?? time.GetTimestamp(), TimeSpan.Zero);
+        TimeSpan Now() => time.GetElapsedTime(started) - excused;
+        bool IsStarting() => container.Health?.Status == HealthState.Starting;
+
+        var schedule = ProbeSchedule.From(plan, Now(), hasPassed: !IsStarting());
         try
         {
-            for (var isAdditional = isAdopted; ; isAdditional = false)
+            for (var isUnknown = isAdopted; ; isUnknown = false)
             {
-                var pause = plan.Next(time.GetElapsedTime(started) - excused, container.Health?.Status ?? "");
-                await Task.Delay(isAdditional ? TimeSpan.Zero : pause, time, cancel.Token);
+                var next = isUnknown ? new(TimeSpan.Zero, IsRegular: false) : schedule.Next(Now(), container.ProbesEarly && IsStarting());
+                await Task.Delay(next.Pause, time, cancel.Token);
 
-                // A frozen container cannot answer. That neither counts against it nor uses up its start period.
-                var (before, due) = (container.FrozenTime, time.GetTimestamp());
+                var (before, began) = (container.FrozenTime, Now());
                 var probe = await ProbeOnceAsync(container, plan, cancel.Token);
-                var frozen = container.FrozenTime - before;
+                var (frozen, taken) = (container.FrozenTime - before, Now() - began);
                 excused += frozen;
 
+                var (isPassed, counts) = (probe?.ExitCode == 0, schedule.CountsFailure(next, began));
+                schedule = schedule.After(next, isPassed, began, Now());
+
                 // Short freezes do not excuse a probe that hangs.
-                if (probe is null || (probe.ExitCode != 0 && 2 * frozen > time.GetElapsedTime(due)))
+                if (probe is null || (!isPassed && 2 * frozen > taken))
                 {
                     continue;
                 }
 
-                var isForgiving = isAdditional || time.GetElapsedTime(started, due) - excused < plan.StartPeriod;
                 await container.Mailbox.RunAsync(() =>
                 {
                     if (container.HealthChecks == cancel && container.Health is { } health)
                     {
-                        Update(container, health.After(probe, plan.Retries, isForgiving));
+                        Update(container, health.After(probe, plan.Retries, forgiving: !counts));
                     }
 
                     return Task.CompletedTask;

@@ -19,6 +19,9 @@ internal sealed record HealthPlan(
     private const int DefaultRetries = 3;
     private const long MinimumNanoseconds = 1_000_000;
 
+    /// <summary>Whether the user or the image has chosen <see cref="StartInterval"/>.</summary>
+    public bool HasOwnStartInterval { get; private init; }
+
     /// <summary>Returns `null` if the container has no health check.</summary>
     public static HealthPlan? Of(ContainerConfig config)
     {
@@ -38,7 +41,10 @@ internal sealed record HealthPlan(
                 Duration(check.StartPeriod, TimeSpan.Zero),
                 Duration(check.StartInterval, DefaultStartInterval),
                 check.Retries is > 0 ? check.Retries.Value : DefaultRetries
-            );
+            )
+            {
+                HasOwnStartInterval = check.StartInterval > 0,
+            };
     }
 
     /// <exception cref="EngineException">400, with Docker's message.</exception>
@@ -67,7 +73,7 @@ internal sealed record HealthPlan(
     }
 
     /// <summary>
-    /// Returns the delay before the next probe. There is always one right after the end of the start period.
+    /// Returns the delay before the next regular probe. There is always one right after the end of the start period.
     /// </summary>
     public TimeSpan Next(TimeSpan sinceStart, string status)
     {

@@ -35,6 +35,7 @@ public sealed class ServiceDescriptionTests : IDisposable
         Assert.Equal(["/var/lib/db", "/var/lib/store"], services["db"].Data);
         Assert.Equal((5.0, 5.0), (services["db"].RestartDelay!.Value.TotalSeconds, services["db"].FirstCheck.TotalSeconds));
         Assert.Equal((1.0, 3.0), (services["web"].RestartDelay!.Value.TotalSeconds, services["web"].FirstCheck.TotalSeconds));
+        Assert.Equal((false, true), (services["db"].IsCheckedEarly, services["web"].IsCheckedEarly));
         Assert.Equal([8080], services["web"].PublishedPorts);
         Assert.Contains("app_web", services["web"].Aliases);
         Assert.Null(services["once"].RestartDelay);

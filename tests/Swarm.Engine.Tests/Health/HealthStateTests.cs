@@ -19,12 +19,12 @@ public sealed class HealthStateTests
     }
 
     [Fact]
-    public void Failures_in_the_start_period_do_not_count_before_the_first_success()
+    public void Forgiven_failures_do_not_count()
     {
         var state = new HealthState().After(Probe(1), 1, forgiving: true);
         Assert.Equal((HealthState.Starting, 0), (state.Status, state.FailingStreak));
         state = state.After(Probe(0), 1, true).After(Probe(1), 1, true);
-        Assert.Equal(HealthState.Unhealthy, state.Status);
+        Assert.Equal((HealthState.Healthy, 0), (state.Status, state.FailingStreak));
     }
 
     [Fact]
