@@ -14,25 +14,28 @@ public sealed partial class NodeAgent
     private volatile bool _isShuttingDown;
     private volatile bool _hasAnnouncedShutdown;
 
-    /// <summary>
-    /// Tells the managers that the machine shuts down, and waits a bounded time until they have taken its tasks out of service.
-    /// The first session after the boot makes the node ready again.
-    /// </summary>
-    /// <returns>Whether the managers did so in time.</returns>
-    public async Task<bool> WithdrawAsync(CancellationToken cancellation)
+    /// <summary>Begins to tell the managers that the machine shuts down. The first session after the boot takes that back.</summary>
+    public void AnnounceShutdown()
     {
         _isShuttingDown = true;
         RestartSession();
+    }
+
+    /// <summary>Announces the shutdown, and waits a bounded time until the managers have taken the node's tasks out of service.</summary>
+    /// <returns>Whether the managers did so in time.</returns>
+    public async Task<bool> WithdrawAsync(CancellationToken cancellation)
+    {
+        AnnounceShutdown();
         return await HoldsWithinAsync(() => _hasAnnouncedShutdown, AnnounceTimeout, cancellation)
             && await HoldsWithinAsync(() => _tasks?.AreAllEnding != false, WithdrawTimeout, cancellation);
     }
 
-    /// <summary>Stops all tasks after <see cref="WithdrawAsync"/>, with or without the managers' order.</summary>
-    public async Task StopTasksAsync(CancellationToken cancellation)
-    {
-        await (_tasks?.StopAllAsync(cancellation) ?? Task.CompletedTask);
-        await HoldsWithinAsync(() => !_hasAnnouncedShutdown || _reporter.IsIdle, LastReportTimeout, cancellation);
-    }
+    /// <summary>Stops all tasks of a machine that shuts down, with or without the managers' order.</summary>
+    public Task StopTasksAsync(CancellationToken cancellation) => _tasks?.StopAllAsync(cancellation) ?? Task.CompletedTask;
+
+    /// <summary>Waits a bounded time until the managers know how the tasks have ended.</summary>
+    public Task SendLastReportsAsync(CancellationToken cancellation) =>
+        HoldsWithinAsync(() => !_hasAnnouncedShutdown || _reporter.IsIdle, LastReportTimeout, cancellation);
 
     private async Task<bool> HoldsWithinAsync(Func<bool> condition, TimeSpan limit, CancellationToken cancellation)
     {

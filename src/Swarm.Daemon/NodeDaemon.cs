@@ -121,8 +121,8 @@ public static partial class NodeDaemon
             background.Run("files of projects", cancellation => engine.Projects.WatchAsync(engine.Tasks.Conditions, cancellation));
             var failed = await WaitForStopAsync(stop, fatal.Task);
             supervisor.Stopping();
-            var shutdown = new MachineShutdown(supervisor, time, logger);
-            if (await shutdown.HasBegunAsync(options.ExecRoot))
+            var shutdown = new MachineShutdown(options.ExecRoot, supervisor, time, logger);
+            if (await shutdown.HasBegunAsync())
             {
                 await shutdown.StopContainersAsync(membership.Agent, engine.Engine);
             }
@@ -133,6 +133,11 @@ public static partial class NodeDaemon
 
             using var timeout = new CancellationTokenSource(Timeout(configuration.Now.ShutdownTimeout), time);
             await api.StopAsync(timeout.Token);
+            if (!shutdown.IsOfWholeLab)
+            {
+                await membership.HandOverAsync();
+            }
+
             if (failed is not null)
             {
                 LogFailed(logger, failed);

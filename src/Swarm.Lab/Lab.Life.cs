@@ -149,7 +149,13 @@ public sealed partial class Lab
             {
                 var machines = Machines(record, [.. record.Nodes.Select(n => n.Name)]);
                 await Task.WhenAll(machines.Select(m => m.ResumeAsync(cancellation)));
-                await Task.WhenAll(machines.Select(m => Task.Run(m.ShutDown, cancellation)));
+
+                // Each shutdown blocks its thread, and the pool would add threads only slowly.
+                await Task.WhenAll(
+                    machines.Select(m =>
+                        Task.Factory.StartNew(m.ShutDown, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                    )
+                );
                 DisconnectOutside();
                 _fabric.Remove();
                 _store.Save(record with { Relay = null });

@@ -8,7 +8,7 @@ namespace Swarm.Linux;
 /// </summary>
 public static partial class OwnNames
 {
-    /// <summary>A file in the exec root, by which a lab says that the next SIGTERM is the shutdown of the machine.</summary>
+    /// <summary>A file in the exec root, by which a lab says that the next SIGTERM is the shutdown of all its machines.</summary>
     public const string ShutdownNotice = "shutting-down";
 
     private const string Unique = "[0-9a-f]{32}",

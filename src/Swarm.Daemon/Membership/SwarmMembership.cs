@@ -203,13 +203,26 @@ internal sealed partial class SwarmMembership(
         return founded.Credentials.Identity.NodeId;
     }
 
+    /// <inheritdoc cref="ManagerRole.HandOverAsync"/>
+    public async Task HandOverAsync()
+    {
+        await _change.WaitAsync();
+        try
+        {
+            await (_member?.HandOverAsync() ?? Task.CompletedTask);
+        }
+        finally
+        {
+            _change.Release();
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _change.WaitAsync();
         await EndLockNoticeAsync();
         if (_member is { } member)
         {
-            await member.HandOverAsync();
             await member.DisposeAsync();
         }
 

@@ -7,17 +7,20 @@ using Swarm.Linux;
 namespace Swarm.Daemon.Tasks;
 
 /// <summary>Stops the containers when the daemon ends because its machine shuts down. At any other end, they keep running.</summary>
-internal sealed partial class MachineShutdown(Supervisor supervisor, TimeProvider time, ILogger logger)
+internal sealed partial class MachineShutdown(string execRoot, Supervisor supervisor, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan QuestionTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>After 30 minutes, systemd cuts the power without unmounting anything.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMinutes(25);
 
+    /// <summary>A lab shuts all its nodes down together. No manager stays to be waited for, and no node to take the tasks.</summary>
+    public bool IsOfWholeLab => File.Exists(Path.Combine(execRoot, OwnNames.ShutdownNotice));
+
     /// <summary>Asks systemd whether the machine shuts down, unless a lab has said so.</summary>
-    public async Task<bool> HasBegunAsync(string execRoot)
+    public async Task<bool> HasBegunAsync()
     {
-        if (File.Exists(Path.Combine(execRoot, OwnNames.ShutdownNotice)))
+        if (IsOfWholeLab)
         {
             return true;
         }
@@ -53,7 +56,11 @@ internal sealed partial class MachineShutdown(Supervisor supervisor, TimeProvide
         using var timeout = new CancellationTokenSource(StopTimeout, time);
         try
         {
-            if (agent is not null && !await agent.WithdrawAsync(timeout.Token))
+            if (IsOfWholeLab)
+            {
+                agent?.AnnounceShutdown();
+            }
+            else if (agent is not null && !await agent.WithdrawAsync(timeout.Token))
             {
                 LogNotWithdrawn(logger);
             }
@@ -64,6 +71,10 @@ internal sealed partial class MachineShutdown(Supervisor supervisor, TimeProvide
                 agent?.StopTasksAsync(timeout.Token) ?? Task.CompletedTask,
                 engine.Lifecycle.ShutDownAsync(others, timeout.Token)
             );
+            if (agent is not null && !IsOfWholeLab)
+            {
+                await agent.SendLastReportsAsync(timeout.Token);
+            }
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {

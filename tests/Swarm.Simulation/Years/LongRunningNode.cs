@@ -65,6 +65,7 @@ internal sealed class LongRunningNode(string name, string root, Calendar calenda
         if (_membership is { } membership)
         {
             _membership = null;
+            await membership.HandOverAsync();
             await membership.DisposeAsync();
         }
     }
