@@ -29,6 +29,10 @@ public sealed record ServiceHistory : VersionedRecord
     [Key(4)]
     public long BaseVersion { get; init; }
 
+    /// <summary>Whether the current revision has proved itself.</summary>
+    [IgnoreMember]
+    public bool IsStable => StateOf(Current) == RevisionState.Stable;
+
     public Revision? Find(int number) => Revisions.FirstOrDefault(revision => revision.Number == number);
 
     public RevisionState? StateOf(int number) => Find(number)?.State;

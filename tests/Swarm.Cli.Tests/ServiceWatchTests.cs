@@ -40,6 +40,23 @@ public sealed class ServiceWatchTests
     }
 
     [Fact]
+    public void Stable_revision_converges_as_soon_as_its_tasks_run()
+    {
+        var stable = Replicated with { IsStable = true };
+        Assert.Null(Look(0, stable, Task("starting")));
+        Assert.Equal(ServiceVerdict.Converged, Look(0.1, stable, Task("running")));
+    }
+
+    [Fact]
+    public void Stable_revision_is_watched_in_a_slot_where_it_has_crashed()
+    {
+        var (stable, crashed) = (Replicated with { IsStable = true }, Task("failed", "exit 1", desired: "shutdown", age: 1));
+        Assert.Null(Look(0, stable, Task("running"), crashed));
+        Assert.Null(Look(4.9, stable, Task("running"), crashed));
+        Assert.Equal(ServiceVerdict.Converged, Look(5, stable, Task("running"), crashed));
+    }
+
+    [Fact]
     public void Pull_in_an_offline_lab_is_not_waited_for()
     {
         const string error = "no route. Lab demo is offline: use 'swarm lab load', or create the lab without --offline";

@@ -35,6 +35,7 @@ internal static class ServiceWriter
             },
             UpdateStatus = Update(view, service.UpdateStatus, OlderServices.Adopted(service).Update ?? new()),
             Revision = NullIfDefault(service.History.Current),
+            IsStable = service.History.IsStable ? true : null,
             ServiceStatus = status,
             JobStatus = service.Job is { } job
                 ? new Wire.JobStatus

@@ -6,11 +6,12 @@ namespace Swarm.Cli.Nodes;
 /// <summary>Waits until a drained node has no task and no visitor left, and its tasks run elsewhere. Ctrl-C ends only the wait.</summary>
 internal sealed class DrainWait(Session session, string nodeId)
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>A task that keeps crashing also runs now and then.</summary>
     private static readonly TimeSpan StableTime = TimeSpan.FromSeconds(5);
-    private static readonly string[] Ended = ["complete", "shutdown", "failed", "rejected", "orphaned"];
+    private static readonly string[] Crashed = ["complete", "failed"];
+    private static readonly string[] Ended = [.. Crashed, "shutdown", "rejected", "orphaned"];
 
     /// <summary>The names of the slots that have been seen on the node. Global services and jobs have no replica to wait for.</summary>
     private readonly HashSet<string> _moved = [];
@@ -19,11 +20,16 @@ internal sealed class DrainWait(Session session, string nodeId)
     /// <summary>The tasks that had been given up before the drain. Their errors say nothing about it.</summary>
     private readonly HashSet<string> _earlier = [];
 
+    /// <summary>The services whose revision has proved itself. Their tasks are watched only if they crash on their new nodes.</summary>
+    private readonly HashSet<string> _stable = [];
+
     /// <summary>Notes the node's tasks before the drain, which may end some of them at once.</summary>
     public async Task BeginAsync(CancellationToken cancellation)
     {
         var tasks = await TasksAsync(cancellation);
         _earlier.UnionWith(tasks.Where(task => task.DesiredState == "shutdown").Select(task => task.ID));
+        var services = await Polling.AskAsync(session, () => session.Engine.ServicesAsync(cancellation), cancellation);
+        _stable.UnionWith(services.Where(service => service.IsStable == true).Select(service => service.ID));
     }
 
     /// <exception cref="CommandException">The drain was taken back, or a task that has left does not run elsewhere.</exception>
@@ -53,7 +59,7 @@ internal sealed class DrainWait(Session session, string nodeId)
                     Print("the node is finishing the requests of its visitors");
                 }
             }
-            else if (_moved.Count == 0 || session.Time.GetElapsedTime(lastOpen) >= StableTime)
+            else if (!slots.Any(NeedsWatch) || session.Time.GetElapsedTime(lastOpen) >= StableTime)
             {
                 if (slots.Any(slot => slot.Any(IsOnNode)))
                 {
@@ -89,6 +95,12 @@ internal sealed class DrainWait(Session session, string nodeId)
             is { } troubled
             ? $": {troubled.Status!.Err}"
             : "";
+
+    private bool NeedsWatch(IGrouping<string, TaskInspect> slot)
+    {
+        var hasCrashed = slot.Any(task => !_earlier.Contains(task.ID) && task.NodeID != nodeId && Crashed.Contains(task.Status?.State));
+        return _moved.Contains(slot.Key) && (hasCrashed || !_stable.Contains(slot.First().ServiceID ?? ""));
+    }
 
     private bool IsOnNode(TaskInspect task) => task.NodeID == nodeId && !Ended.Contains(task.Status?.State);
 

@@ -46,6 +46,7 @@ internal static class WireFacts
         {
             Limits = limits,
             Update = UpdateOf(service.UpdateStatus, slots),
+            IsStable = service.IsStable == true,
             MayEnd = spec.TaskTemplate?.RestartPolicy?.Condition is "none" or "on-failure",
             IsRunOver = service.JobStatus?.Held == true && !isOnNode,
             IsUpdateDue = mayGetTasks && slots.Count == 0,

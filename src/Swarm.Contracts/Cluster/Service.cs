@@ -16,6 +16,9 @@ public sealed record Service
     /// <summary>An extension: the number of the revision that <see cref="Spec"/> belongs to.</summary>
     public int? Revision { get; init; }
 
+    /// <summary>An extension: whether that revision has proved itself. It is missing if not.</summary>
+    public bool? IsStable { get; init; }
+
     /// <summary>An extension: the spec before the last change, if <see cref="PreviousSpec"/> only repeats <see cref="Spec"/>.</summary>
     public ServiceSpec? RollbackSpec { get; init; }
 

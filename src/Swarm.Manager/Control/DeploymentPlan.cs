@@ -65,7 +65,7 @@ public static class DeploymentPlan
             return StepAction.Apply;
         }
 
-        var isProven = service.History.StateOf(service.History.Current) == RevisionState.Stable && !new UpdateTerms(service).IsUnfinished;
+        var isProven = service.History.IsStable && !new UpdateTerms(service).IsUnfinished;
         return isProven ? StepAction.None : StepAction.Watch;
     }
 

@@ -1,5 +1,4 @@
 using Swarm.Manager.Features.Dependencies;
-using Swarm.Manager.Loops;
 using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
@@ -22,8 +21,7 @@ internal sealed class Budget
         var limit = parallelism == 0 ? long.MaxValue : long.CreateSaturating(parallelism);
         _moves =
             limit
-            - slots.Count(slot => slot is { Condition: SlotCondition.Leaving, Slot.Successor: { } next } && !pass.IsUnplaceable(next))
-            - MovedOnTrial(pass, slots);
+            - slots.Count(slot => slot is { Condition: SlotCondition.Leaving, Slot.Successor: { } next } && !pass.IsUnplaceable(next));
         _stops = limit - slots.Count(slot => IsDown(pass, slot));
         if (DependencyGate.Reason(pass.View, pass.Service) is null)
         {
@@ -36,7 +34,7 @@ internal sealed class Budget
         var placed = group.Where(next => !pass.IsUnplaceable(next)).ToList();
         IsGroupPrepared = placed.TrueForAll(next => Handover.IsPrepared(pass, next));
         StopsAll = pass.Update.IsAllAtOnce && placed.Exists(next => next.Status.State == TaskState.Ready);
-        IsStopping = pass.Update.IsAllAtOnce && (placed.Count > 0 || HasStoppingTask(pass));
+        IsStopping = pass.Update.IsAllAtOnce && (placed.Count > 0 || pass.StoppingTasks.Any());
         IsBlocked = _stops <= 0 && _updates == 0 && slots.Exists(HasCrashedOldTask);
         HasCrashLoop = slots.Exists(slot => slot.Slot.Holder is { Restarts: > 1, Status.IsUp: false });
     }
@@ -72,9 +70,6 @@ internal sealed class Budget
         return true;
     }
 
-    private static bool HasStoppingTask(ServicePass pass) =>
-        pass.Kept.SelectMany(slot => slot.Tasks).Any(task => task.DesiredState > TaskState.Running && !pass.IsStopped(task));
-
     private static bool HasCrashedOldTask(SlotState slot) =>
         slot
             is {
@@ -82,30 +77,6 @@ internal sealed class Budget
                 Progress: SlotProgress.Outdated,
                 Slot.Holder: { Restarts: > 0, Status.State: < TaskState.Running }
             };
-
-    /// <summary>Counts the tasks that a drain has moved, until one of them has shown that the service can run elsewhere.</summary>
-    private static int MovedOnTrial(ServicePass pass, List<SlotState> slots)
-    {
-        var leaving = slots
-            .Where(slot => slot.Condition == SlotCondition.Leaving)
-            .Select(slot => pass.View.Nodes.Find(slot.Slot.Holder!.NodeId)!)
-            .ToList();
-        if (leaving.Count == 0)
-        {
-            return 0;
-        }
-
-        var since = leaving.Min(NodeHealth.UnsuitableSince);
-        var moved = slots
-            .Where(slot =>
-                slot is { Condition: not SlotCondition.Leaving, Progress: not (SlotProgress.Failed or SlotProgress.Unavailable) }
-            )
-            .Select(slot => slot.Slot.LastHolder)
-            .OfType<SwarmTask>()
-            .Where(task => task.Meta.CreatedAt >= since && (task.PredecessorId.Length > 0 || task.Restarts > 0))
-            .ToList();
-        return moved.Exists(task => pass.HasServedFor(task, pass.Update.ShortWatch)) ? 0 : moved.Count;
-    }
 
     /// <summary>Slots that will not serve in the foreseeable future are not waited for.</summary>
     private static bool IsDown(ServicePass pass, SlotState slot) =>

@@ -29,7 +29,7 @@ internal static class Handover
         var (holder, next) = (state.Slot.Holder!, state.Slot.Successor!);
         if (pass.Serves(next) && (NeedsSuccessor(state) || !pass.Serves(holder)) && !MayBeReconnecting(pass, holder))
         {
-            pass.Stop(holder, state.Reason);
+            TakeOver(pass, state, holder);
         }
         else if (ObjectionTo(pass, state, next) is { } objection)
         {
@@ -61,6 +61,15 @@ internal static class Handover
     internal static bool IsPrepared(ServicePass pass, SwarmTask next) =>
         (next.Status.State >= TaskState.Ready && pass.View.Nodes.Find(next.NodeId)?.Status.State == NodeState.Ready)
         || AddressGate.NeedsAddressOfHolder(pass, next);
+
+    /// <summary>Both tasks serve for as long as the holder is the last proven one.</summary>
+    private static void TakeOver(ServicePass pass, SlotState state, SwarmTask holder)
+    {
+        if (!pass.IsLastProven(holder))
+        {
+            pass.Stop(holder, state.Reason);
+        }
+    }
 
     /// <summary>The successor serves meanwhile. Only giving up the holder waits, because that aborts its connections.</summary>
     private static bool MayBeReconnecting(ServicePass pass, SwarmTask holder) =>
@@ -206,8 +215,12 @@ internal static class Handover
         }
 
         var holder = state.Slot.Holder!;
-        return holder.Status.State != TaskState.Running || (pass.Serves(holder) && budget.TryStop(pass, state));
+        return holder.Status.State != TaskState.Running
+            || (pass.Serves(holder) && !AwaitsProof(pass, holder) && budget.TryStop(pass, state));
     }
+
+    private static bool AwaitsProof(ServicePass pass, SwarmTask holder) =>
+        pass.IsLastProven(holder) && !ServingTasks.StopTogether(pass.View, pass.Service);
 
     /// <summary>A successor that has failed keeps its place for the restart delay, which bounds the rate of attempts.</summary>
     private static void RetryIfDue(ServicePass pass, SlotState state, SwarmTask failed)

@@ -118,13 +118,16 @@ internal static class SlotClassifier
             return (SlotCondition.Evicted, $"{reason}, and its deadline has passed");
         }
 
-        if (HasSearched(facts, node, slot.Successor) && !ServingTasks.IsLast(facts.View, facts.Service, holder, facts.MustLeave))
+        if (HasSearched(facts, node, slot.Successor) && !IsIndispensable(facts, holder))
         {
             return (SlotCondition.Evicted, $"{reason}, and no other node can take the task");
         }
 
         return (isJob ? SlotCondition.Held : SlotCondition.Leaving, reason);
     }
+
+    private static bool IsIndispensable(ServiceFacts facts, SwarmTask leaving) =>
+        ServingTasks.IsLast(facts.View, facts.Service, leaving, facts.MustLeave) || facts.IsLastProven(leaving, facts.MustLeave);
 
     private static bool IsOverdue(ServiceFacts facts, Node node) =>
         facts.HasPassed(NodeHealth.UnsuitableSince(node), Deadlines.OfDrain(facts.Service.Spec));

@@ -14,7 +14,11 @@ internal static class SlotRules
         var budget = new Budget(pass, slots);
 
         // An update begins where it has nothing to lose.
-        foreach (var state in slots.Where(MayNeedWork).OrderBy(state => pass.RankOf(state.Slot)).TakeWhile(_ => !pass.Batch.Overflowed))
+        var ordered = slots
+            .Where(MayNeedWork)
+            .OrderBy(state => pass.RankOf(state.Slot))
+            .ThenBy(state => state.Slot.Holder is { } holder && pass.Proven.IsProven(holder));
+        foreach (var state in ordered.TakeWhile(_ => !pass.Batch.Overflowed))
         {
             if (state.Slot.Holder is { } holder && !state.Slot.Live.Any(pass.IsTouched))
             {
@@ -60,7 +64,7 @@ internal static class SlotRules
             case SlotCondition.Leaving when budget.TryMove():
                 Handover.Begin(pass, state, SlotRevision.Of(pass, state.Slot));
                 break;
-            case SlotCondition.Excluded when pass.Update is { IsOnTrial: false, IsConfined: false } && !pass.IsLast(holder):
+            case SlotCondition.Excluded when pass.Update is { IsOnTrial: false, IsConfined: false } && IsSpare(pass, holder):
                 pass.Stop(holder, state.Reason);
                 break;
             case SlotCondition.Steady when holder.IsRelocating && pass.Update.HasFailedIn(state.Slot.Key):
@@ -68,6 +72,8 @@ internal static class SlotRules
                 break;
         }
     }
+
+    private static bool IsSpare(ServicePass pass, SwarmTask holder) => !pass.IsLast(holder) && !pass.IsLastProven(holder);
 
     /// <summary>A holder without a node needs no handover, unless its revision is stable and the new one is on trial.</summary>
     private static bool IsExpendable(ServicePass pass, SwarmTask holder) =>

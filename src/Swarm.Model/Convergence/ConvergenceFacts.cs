@@ -11,6 +11,9 @@ public sealed record ConvergenceFacts(DateTimeOffset Time, ServiceMode Mode, int
     /// <summary>The latest update or rollback, or <c>null</c>.</summary>
     public UpdateFacts? Update { get; init; }
 
+    /// <summary>Whether the current revision has proved itself.</summary>
+    public bool IsStable { get; init; }
+
     /// <summary>Whether a task that exits with status 0 is not restarted. Compose files have services that are meant to end.</summary>
     public bool MayEnd { get; init; }
 
@@ -51,6 +54,8 @@ public sealed record TaskFacts(string Id, TaskState State, TaskState DesiredStat
     internal bool IsMeantToRun => DesiredState <= TaskState.Running;
 
     internal bool HasFailed => State is TaskState.Failed or TaskState.Rejected;
+
+    internal bool HasEndedByItself => HasFailed || State == TaskState.Complete;
 }
 
 /// <param name="Message">Docker's status of the update.</param>

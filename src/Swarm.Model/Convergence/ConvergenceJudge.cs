@@ -93,9 +93,10 @@ public static class ConvergenceJudge
             return new(Standing.Progressing, progress);
         }
 
-        // A task that keeps crashing also runs now and then. An update has watched its tasks, unless it tolerated failures.
+        // An update has watched its tasks, unless it tolerated failures. A stable revision is watched again only where it has crashed,
+        // because a task that keeps crashing also runs now and then.
         var wasWatched = facts.Update is { HasFailures: false } update && update.CompletedAt >= progress.DoneAt;
-        var settlesAt = progress.DoneAt + facts.Limits.Monitor;
+        var settlesAt = (facts.IsStable ? progress.RestartedAt : progress.DoneAt) + facts.Limits.Monitor;
         var isSettled = facts.Mode.IsJob() || wasWatched || settlesAt <= facts.Time;
         return isSettled ? new(Standing.Converged, progress) : new(Standing.Progressing, progress) { SettlesAt = settlesAt };
     }

@@ -10,7 +10,8 @@ namespace Swarm.Simulation.Checks;
 /// <summary>
 /// Law 13: the cluster stops a serving task only if a user asked for it, its successor serves, or the budget of an update or a drain
 /// allows it. The task then says why. Law 20: no such stop leaves a service without a task that serves, except at a deadline, or because
-/// the parallelism of a stop-first service covers all its slots.
+/// the parallelism of a stop-first service covers all its slots. Law 32: with the same exceptions, no such stop leaves a service that had a
+/// proven task with only young ones.
 /// </summary>
 internal sealed class ServingLaws(SimulatedCluster world)
 {
@@ -22,6 +23,7 @@ internal sealed class ServingLaws(SimulatedCluster world)
 
     private readonly Queue<(StoreView View, TimeSpan ReplacedAt)> _recent = new();
     private readonly Dictionary<string, TimeSpan> _changedAt = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, TimeSpan> _upSince = new(StringComparer.Ordinal);
     private readonly HashSet<string> _startedBeside = [];
     private StoreView _last = StoreView.Empty;
 
@@ -47,9 +49,16 @@ internal sealed class ServingLaws(SimulatedCluster world)
                 _changedAt[node.Id] = world.Time.Elapsed;
             }
 
+            if (change is { Old: SwarmTask { Status.IsUp: false }, New: SwarmTask { Status.IsUp: true } started })
+            {
+                _upSince.TryAdd(started.Id, world.Time.Elapsed - started.Uptime);
+            }
+
             if (
                 change is { Old: SwarmTask { DesiredState: TaskState.Ready }, New: SwarmTask { DesiredState: TaskState.Running } next }
-                && _recent.Any(recent => !OthersOf(recent.View, commit, next).Any(other => IsTrusted(recent.View, other)))
+                && _recent.Any(recent =>
+                    !OthersOf(recent.View, commit, next).Any(other => other.Id != next.PredecessorId && IsTrusted(recent.View, other))
+                )
             )
             {
                 _startedBeside.Add(next.Id);
@@ -71,6 +80,10 @@ internal sealed class ServingLaws(SimulatedCluster world)
             {
                 yield return $"law 20: {task.Name} was the last task that served: {task.Status.Error}";
             }
+            else if (!_recent.Any(recent => KeepsProof(recent.View, commit, old) || MayEndService(recent.View, old)))
+            {
+                yield return $"law 32: {task.Name} was the last proven task: {task.Status.Error}";
+            }
             else if (task.Status.Error.Length == 0)
             {
                 yield return $"law 13: the stopped task {task.Name} does not say why";
@@ -80,12 +93,28 @@ internal sealed class ServingLaws(SimulatedCluster world)
 
     private static bool Serves(SwarmTask task) => task is { DesiredState: TaskState.Running, Status.State: TaskState.Running };
 
-    /// <summary>Returns the tasks that serve beside one and its predecessor, and that a commit does not stop.</summary>
+    /// <summary>Returns the tasks that serve beside one, and that a commit does not stop.</summary>
     private static IEnumerable<SwarmTask> OthersOf(StoreView view, StoreCommit commit, SwarmTask task) =>
         view.TasksOfService(task.ServiceId)
-            .Where(other => other.Id != task.Id && other.Id != task.PredecessorId && Serves(other) && other.Status.IsUp)
+            .Where(other => other.Id != task.Id && Serves(other) && other.Status.IsUp)
             .Where(other => view.Nodes.Find(other.NodeId)?.Status.State == NodeState.Ready)
             .Where(other => !commit.Changes.Any(change => change.New is SwarmTask now && now.Id == other.Id && !Serves(now)));
+
+    private bool KeepsProof(StoreView view, StoreCommit commit, SwarmTask stopped)
+    {
+        if (view.Services.Find(stopped.ServiceId) is not { } service)
+        {
+            return true;
+        }
+
+        var isRollback = service.UpdateStatus?.State == UpdateState.RollbackStarted;
+        var monitor = (isRollback ? service.Spec.Rollback : service.Spec.Update)?.Monitor ?? TimeSpan.MaxValue;
+        var needed = new[] { monitor, TimeSpan.FromSeconds(isRollback ? 1 : 5) }.Min();
+        return AgeOf(stopped) < TimeSpan.FromSeconds(6)
+            || OthersOf(view, commit, stopped).Any(other => AgeOf(other) + CommitTime >= needed);
+
+        TimeSpan AgeOf(SwarmTask task) => world.Time.Elapsed - _upSince.GetValueOrDefault(task.Id);
+    }
 
     private static bool IsTrusted(StoreView view, SwarmTask task) =>
         view.Services.Find(task.ServiceId) is { } service

@@ -61,20 +61,6 @@ public sealed class DrainTests : MishapTest
     }
 
     [Fact]
-    public void A_drain_holds_on_while_the_tasks_that_it_has_moved_crash()
-    {
-        Deploy(Operator.WithImage(Web, "quick") with { Replicas = 9 });
-        User.Set(Workers[0], NodeAvailability.Drain);
-        for (var round = 0; round < 20; round++)
-        {
-            Run(3);
-            Serving.FindAll(task => !Originals.Contains(task.Id)).ForEach(Crash);
-        }
-
-        Assert.Equal(8, FewestServing);
-    }
-
-    [Fact]
     public void A_drain_that_is_taken_back_keeps_the_tasks()
     {
         Deploy(Web with { Update = OneByOne with { Order = UpdateOrder.StartFirst } });

@@ -26,6 +26,7 @@ public static class StoredFacts
         {
             Limits = TimeLimits.Of(service.Spec),
             Update = UpdateOf(service),
+            IsStable = service.History.IsStable,
             MayEnd = service.Spec.Task.Restart.Condition != RestartCondition.Any,
             RunsBySchedule = service.Job is not null && CronSettings.IsScheduled(service.Spec),
             IsRunOver = service.Job is { IsHeld: true } && !StackJobs.IsRunning(view, service),

@@ -74,12 +74,13 @@ internal sealed class IdealMover : ControlLoop
             return MoveWaits.HaveTasksStopped(view, volumes) ? volumes.ConvertAll(one => MoveSteps.Switch(one, one.Move!.CopyId)) : [];
         }
 
-        if (patience <= TimeSpan.Zero || MoveWaits.AreOtherReplicasUp(view, volumes))
+        var wait = MoveWaits.AreOtherReplicasUp(view, volumes) ? MoveWaits.TimeToProof(view, volumes) : patience;
+        if (patience <= TimeSpan.Zero || wait <= TimeSpan.Zero)
         {
             return volumes.ConvertAll(MoveSteps.Stop);
         }
 
-        MarkWithin(Name, patience);
+        MarkWithin(Name, wait);
         return [];
     }
 }

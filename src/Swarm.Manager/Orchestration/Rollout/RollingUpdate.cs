@@ -50,7 +50,7 @@ public static class RollingUpdate
             return null;
         }
 
-        var hasPassed = pass.Update.IsOnTrial && slots.Exists(slot => pass.IsSteady(slot.Slot, pass.Update.Watch));
+        var hasPassed = pass.Update.IsOnTrial && slots.Exists(slot => pass.IsSteady(slot.Slot, pass.Update.Trial));
         return UpdateFailure.Record(pass, slots)
             ?? (hasPassed ? pass.Service.With(pass.Service.Update! with { HasPassedTrial = true }) : null);
     }
@@ -83,7 +83,7 @@ public static class RollingUpdate
             return pass.HasPassed(since, pass.Update.Watch) ? pass.Service.With(Canary.Held(pass.Service)) : null;
         }
 
-        if (wait == UpdateWait.None && IsOver(pass, slots) && pass.HasPassed(since, pass.Update.Watch))
+        if (wait == UpdateWait.None && IsOver(pass, slots) && HasSettled(pass, update, since))
         {
             return Complete(pass, slots, update);
         }
@@ -101,6 +101,22 @@ public static class RollingUpdate
         update = update with { Wait = shown.Reason, WaitText = shown.Text };
         return update == pass.Service.Update ? null : pass.Service.With(update);
     }
+
+    /// <summary>Returns whether the new tasks have been watched for long enough, and the old ones have had a moment to stop.</summary>
+    private static bool HasSettled(ServicePass pass, ServiceUpdate update, DateTimeOffset lastStep)
+    {
+        // After failures, one task that has lasted says little about the others. An automatic update keeps no user waiting.
+        var watchesAll = !update.FailedSlots.IsEmpty || ImageHistory.Current(pass.Service) is not null;
+        var areWatched = watchesAll ? pass.HasPassed(lastStep, pass.Update.Watch) : HasStartedOnEachNode(pass);
+        return areWatched && pass.StoppingTasks.All(task => pass.HasPassed(task.Meta.UpdatedAt, pass.Update.ShortWatch));
+    }
+
+    private static bool HasStartedOnEachNode(ServicePass pass) =>
+        pass
+            .Kept.SelectMany(slot => slot.Live)
+            .Where(task => task.Restarts <= 1 && pass.Serves(task) && !pass.HasDrifted(task))
+            .GroupBy(task => task.NodeId, task => task.Meta.UpdatedAt)
+            .All(starts => pass.HasPassed(starts.Min(), pass.Update.NodeWatch));
 
     private static bool IsOver(ServicePass pass, List<SlotState> slots) =>
         !pass.Update.IsConfined && slots.TrueForAll(slot => slot.Progress != SlotProgress.Outdated && !pass.Update.IsOnTrial);

@@ -29,6 +29,8 @@ internal class ServiceFacts(StoreView view, Service service, OvercommittedNodes 
 
     internal UpdateTerms Update { get; } = new(service);
 
+    internal ProvenTasks Proven { get; } = new(view, service, now);
+
     /// <summary>The first moment at which one of the answers that were given changes by time alone.</summary>
     internal DateTimeOffset? Deadline { get; private set; }
 
@@ -53,9 +55,14 @@ internal class ServiceFacts(StoreView view, Service service, OvercommittedNodes 
     /// <inheritdoc cref="ServingTasks.Serves"/>
     internal bool Serves(SwarmTask task) => ServingTasks.Serves(View, task);
 
-    /// <summary>A new leader has not heard from the nodes yet, so it first gives them the time to report.</summary>
-    internal bool HasServedFor(SwarmTask task, TimeSpan time) =>
-        Serves(task) && HasPassed(task.Meta.UpdatedAt, time) && HasPassed(termStart, Update.ShortWatch);
+    /// <summary>A new leader does not know what has happened to the tasks, so it first gives the nodes the time to report.</summary>
+    private bool HasHeardNodes() => HasPassed(termStart, Update.ShortWatch);
+
+    internal bool HasServedFor(SwarmTask task, TimeSpan time) => Serves(task) && HasPassed(task.Meta.UpdatedAt, time) && HasHeardNodes();
+
+    /// <summary>Returns whether the task is proven, and all others that serve are too young for that.</summary>
+    internal bool IsLastProven(SwarmTask task, Func<SwarmTask, bool> isLeaving) =>
+        Proven.TimeToKeep(task, isLeaving) is { } time && !(HasPassed(Now, time) && HasHeardNodes());
 
     /// <summary>Returns whether the current revision has worked in the slot for this long, or has done its work there.</summary>
     internal bool IsSteady(Slot slot, TimeSpan time) =>

@@ -30,6 +30,9 @@ internal sealed class ServicePass(
     /// <summary>Whether the pass has decided on a change, so that another one follows.</summary>
     internal bool HasActed => Batch.Transaction.Count > _changesBefore || Batch.Overflowed;
 
+    internal IEnumerable<SwarmTask> StoppingTasks =>
+        Kept.SelectMany(slot => slot.Tasks).Where(task => task.DesiredState > TaskState.Running && !IsStopped(task));
+
     /// <summary>Whether a task serves on a node that it need not leave.</summary>
     private bool HasTaskThatStays =>
         _hasTaskThatStays ??= Slots.Values.SelectMany(slot => slot.Live).Where(Serves).Any(task => !MustLeave(task));
@@ -41,6 +44,9 @@ internal sealed class ServicePass(
 
     /// <inheritdoc cref="ServingTasks.IsLast"/>
     internal bool IsLast(SwarmTask task) => ServingTasks.IsLast(View, Service, task, isLeaving: IsTouched);
+
+    /// <inheritdoc cref="ServiceFacts.IsLastProven"/>
+    internal bool IsLastProven(SwarmTask task) => IsLastProven(task, isLeaving: IsTouched);
 
     internal void Start(SlotKey slot, TaskState desired, SwarmTask? model = null)
     {

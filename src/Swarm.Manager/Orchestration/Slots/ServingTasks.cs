@@ -15,12 +15,16 @@ internal static class ServingTasks
     /// <param name="isLeaving">Says which of the other tasks that serve are about to stop too.</param>
     internal static bool IsLast(StoreView view, Service service, SwarmTask task, Func<SwarmTask, bool> isLeaving)
     {
-        var others = view.TasksOfService(service.Id)
-            .Where(other => other.Id != task.Id && other.DesiredState == TaskState.Running)
-            .Where(other => Serves(view, other) && !isLeaving(other));
+        var others = OthersOf(view, task, isLeaving);
         return Serves(view, task)
             && (HasFailed(view, service, task) ? !others.Any() : others.All(other => HasFailed(view, service, other)));
     }
+
+    /// <summary>Returns the other tasks of a task's service that serve, and are to stay.</summary>
+    internal static IEnumerable<SwarmTask> OthersOf(StoreView view, SwarmTask task, Func<SwarmTask, bool> isLeaving) =>
+        view.TasksOfService(task.ServiceId)
+            .Where(other => other.Id != task.Id && other.DesiredState == TaskState.Running)
+            .Where(other => Serves(view, other) && !isLeaving(other));
 
     /// <summary>Returns whether the service has too few slots with a node to stop a group of them and keep serving.</summary>
     internal static bool StopTogether(StoreView view, Service service)

@@ -8,6 +8,9 @@ public sealed class UpdateTerms(Service service)
     /// <summary>SwarmKit's default monitor period.</summary>
     private static readonly TimeSpan DefaultMonitor = TimeSpan.FromSeconds(5);
 
+    /// <summary>Long enough to see a task that cannot start on its node, for example because a file is missing there.</summary>
+    private static readonly TimeSpan StartWatch = TimeSpan.FromSeconds(1);
+
     public static readonly UpdateConfig Default = new() { Parallelism = 1 };
 
     private readonly HashSet<string> _failed = [.. service.Update?.FailedSlots ?? []];
@@ -35,8 +38,26 @@ public sealed class UpdateTerms(Service service)
     /// <summary>How long a new task is watched. As in SwarmKit, that covers the delay.</summary>
     internal TimeSpan Watch => Config.Monitor > Config.Delay ? Config.Monitor : Config.Delay;
 
-    /// <summary>How long a task is watched whose revision is known, after a move or a change of the leader.</summary>
+    /// <summary>How long a task is watched whose revision is known, after a crash or a change of the leader.</summary>
     internal TimeSpan ShortWatch => Config.Monitor < DefaultMonitor ? Config.Monitor : DefaultMonitor;
+
+    /// <summary>Whether the revision needs no further watch.</summary>
+    private bool IsProven => service.History.IsStable && !(IsRollingBack && (HasRollbackTerms || UndoesRestart));
+
+    /// <summary>They have a monitor period, which would mean nothing if no rollback were watched.</summary>
+    private bool HasRollbackTerms => service.Spec.Rollback is not null;
+
+    /// <summary>The restart has just shown that the same release may not start any more, as with a renewed certificate.</summary>
+    private bool UndoesRestart => service.History.Find(service.Update!.From)?.Restarted?.Revision == service.History.Current;
+
+    /// <summary>How long a task of the first group must run before the others follow.</summary>
+    internal TimeSpan Trial => IsProven ? TimeSpan.Zero : Watch;
+
+    /// <summary>How long a new task must have run on each of the service's nodes before the update completes.</summary>
+    internal TimeSpan NodeWatch => Trial < StartWatch ? Trial : StartWatch;
+
+    /// <summary>How long a task must serve to count as proven. A rollback is urgent, so it waits less for that.</summary>
+    internal TimeSpan ProofTime => IsRollingBack && IsProven ? StartWatch : ShortWatch;
 
     /// <summary>A new task that ends within this time has failed. As in SwarmKit, zero means the default.</summary>
     internal TimeSpan FailureTime => Watch > TimeSpan.Zero ? Watch : DefaultMonitor;

@@ -46,7 +46,7 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
             {
                 await ReviewAsync(cancellation);
                 await (usesStandby ? RefreshAsync(isFinal: false, cancellation) : CopyWhileRunningAsync(cancellation));
-                await WaitUntilAsync(view => MoveWaits.AreOtherReplicasUp(view, VolumesOf(view)), MoveWaits.ReplicaPatience, cancellation);
+                await WaitForOtherReplicasAsync(cancellation);
                 await UpdateAsync(MoveSteps.Stop, cancellation);
             }
 
@@ -249,6 +249,24 @@ internal sealed class MoveRun(IObjectStore store, VolumeNodes nodes, string move
             CopyId = volume.Move!.CopyId,
             Labels = (claim?.Mount ?? new Mount()).VolumeLabels,
         };
+    }
+
+    /// <summary>A replica that has just started may crash before it is proven, so the wait for it can begin again.</summary>
+    private async Task WaitForOtherReplicasAsync(CancellationToken cancellation)
+    {
+        var start = time.GetTimestamp();
+        for (var left = MoveWaits.ReplicaPatience; left > TimeSpan.Zero; left = MoveWaits.ReplicaPatience - time.GetElapsedTime(start))
+        {
+            await WaitUntilAsync(view => MoveWaits.AreOtherReplicasUp(view, VolumesOf(view)), left, cancellation);
+            var toProof = MoveWaits.TimeToProof(store.View, VolumesOf(store.View));
+            if (toProof <= TimeSpan.Zero)
+            {
+                return;
+            }
+
+            // Timers count whole milliseconds, and would not wait at all for the last part of one.
+            await Task.Delay(toProof + TimeSpan.FromMilliseconds(1), time, cancellation);
+        }
     }
 
     private Task<bool> WaitUntilAsync(Func<StoreView, bool> holds, TimeSpan limit, CancellationToken cancellation) =>

@@ -52,6 +52,18 @@ internal static class MoveWaits
         return running.Count == 0 || !(others.Any(task => IsComingUp(map, task)) || running.Exists(task => IsNeeded(view, task)));
     }
 
+    /// <summary>Returns the time until the services of the volumes have a proven task that the move does not stop.</summary>
+    internal static TimeSpan TimeToProof(StoreView view, List<ServiceVolume> volumes)
+    {
+        var map = new VolumeMap(view);
+        var times =
+            from task in volumes.SelectMany(volume => map.MountersOf(volume.Name, volume.NodeId))
+            let service = view.Services.Find(task.ServiceId)
+            where service is { Job: null } && !ServingTasks.StopTogether(view, service)
+            select new ProvenTasks(view, service, view.Now).TimeToKeep(task, isLeaving: _ => false);
+        return times.Max() ?? TimeSpan.Zero;
+    }
+
     /// <summary>A job waits for a node that is down without limit, but the recovery of that node's volumes must go on.</summary>
     internal static bool HaveTasksStopped(StoreView view, List<ServiceVolume> volumes)
     {

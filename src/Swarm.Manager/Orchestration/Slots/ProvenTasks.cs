@@ -1,0 +1,29 @@
+using Swarm.Model;
+using Swarm.Store;
+
+namespace Swarm.Manager.Orchestration.Slots;
+
+/// <summary>Keeps a service's last proven task until a replacement has lasted. A task that has just started may be about to crash.</summary>
+internal sealed class ProvenTasks(StoreView view, Service service, DateTimeOffset now)
+{
+    private readonly TimeSpan _proofTime = new UpdateTerms(service).ProofTime;
+
+    internal bool IsProven(SwarmTask task) => ServingTasks.Serves(view, task) && ProvenAt(task) <= now;
+
+    /// <summary>Returns the time until another task is proven too, or <c>null</c> if this one is not, or if no other serves.</summary>
+    /// <param name="isLeaving">Says which of the other tasks that serve are about to stop too.</param>
+    internal TimeSpan? TimeToKeep(SwarmTask task, Func<SwarmTask, bool> isLeaving)
+    {
+        var others = ServingTasks.OthersOf(view, task, isLeaving);
+        if (!IsProven(task))
+        {
+            return null;
+        }
+
+        return others.Any(IsProven) ? TimeSpan.Zero : others.Min(TimeSpan? (other) => ProvenAt(other) - now);
+    }
+
+    /// <summary>The record's own time would not do, because a rebalance or a new revision number rewrites tasks that keep running.</summary>
+    private DateTimeOffset ProvenAt(SwarmTask serving) =>
+        (serving.Status.ReportedAt ?? serving.Meta.UpdatedAt) - serving.Uptime + _proofTime;
+}
