@@ -20,6 +20,9 @@ public static class NodeLinks
     public static bool IsOurs(string link) =>
         link == GatewayBridge || Array.Exists([BridgePrefix, IngressPrefix, GatePrefix, GateReturnPrefix], prefix => HasId(link, prefix));
 
+    /// <summary>Returns whether a link is the host's end of a container's veth, and thus a port of a bridge.</summary>
+    public static bool IsOfContainer(string link) => HasId(link, Sandboxes.BridgeEndpoint.HostLinkPrefix);
+
     private static bool HasId(string link, string prefix) =>
         link.Length == prefix.Length + IdLength
         && link.StartsWith(prefix, StringComparison.Ordinal)

@@ -112,14 +112,17 @@ internal sealed partial record Machine
 
     private static List<string> ReadClosedLinks()
     {
-        var links = new DirectoryInfo("/proc/sys/net/ipv4/conf").GetDirectories().Where(IsClosed).Select(link => link.Name).ToList();
+        // The setting means nothing for the port of a bridge, and each lookup below /proc/sys/net is slow among many namespaces.
+        const string settings = "/proc/sys/net/ipv4/conf";
+        var names = Directory.GetFileSystemEntries(settings).Select(path => Path.GetFileName(path));
+        var links = names.Where(link => !Networking.NodeLinks.IsOfContainer(link) && IsClosed(link)).ToList();
         return links.Contains("all") ? [] : [.. links.Except(["default", "lo"])];
 
-        static bool IsClosed(DirectoryInfo link)
+        static bool IsClosed(string link)
         {
             try
             {
-                return File.ReadAllText(Path.Combine(link.FullName, "forwarding")).Trim() == "0";
+                return File.ReadAllText(Path.Combine(settings, link, "forwarding")).Trim() == "0";
             }
             catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
             {
