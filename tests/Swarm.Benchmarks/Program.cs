@@ -4,6 +4,7 @@ using Swarm.Benchmarks.Convergence;
 using Swarm.Benchmarks.Ingress;
 using Swarm.Benchmarks.Mishaps;
 using Swarm.Benchmarks.Traffic;
+using Swarm.Benchmarks.Waits;
 
 // Prints the measurements of docs/performance.md. The script `run` provides the binary and the peers, and passes its arguments on.
 if (Environment.GetEnvironmentVariable("SWARM_BINARY") is not { } named || !File.Exists(named) || File.Exists(named + ".dll"))
@@ -36,6 +37,8 @@ OrderedDictionary<string, Func<Task>> documented = new()
     ["labs"] = InTurns(contenders.Where(one => one.IsSwarm), LabBenchmark.MeasureSmallAsync),
     ["stack"] = InTurns(contenders, StackBenchmark.MeasureAsync),
     ["orchestration"] = InTurns(contenders, OrchestrationBenchmark.MeasureAsync),
+    ["waits"] = InTurns(contenders, (contender, into) => WaitsBenchmark.MeasureAsync(contender, others: 0, into)),
+    ["large-waits"] = InTurns(contenders, (contender, into) => WaitsBenchmark.MeasureAsync(contender, others: 300, into)),
     ["failover"] = OnEach(FailoverBenchmark.MeasureAsync),
     ["join"] = InTurns(contenders.Take(1), JoinBenchmark.MeasureAsync),
     ["mishaps"] = OnEach(MishapBenchmark.MeasureAsync),

@@ -4,7 +4,12 @@ x-shop: &shop
     DATABASE_URL: postgresql://postgres:example@db/postgres
     REDIS_URL: redis://redis
 
-x-checks: &checks { interval: 10s, timeout: 5s, retries: 3, start_period: 5m, start_interval: 250ms }
+x-checks: &checks
+  interval: ${CHECK_INTERVAL:-10s}
+  timeout: 5s
+  retries: 3
+  start_period: ${START_PERIOD:-5m}
+  start_interval: ${START_INTERVAL:-250ms}
 
 services:
   web:

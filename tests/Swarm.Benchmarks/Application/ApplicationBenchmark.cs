@@ -8,10 +8,15 @@ namespace Swarm.Benchmarks.Application;
 /// </summary>
 internal static class ApplicationBenchmark
 {
+    private const string DefaultChecks = "with default health checks";
+
     public static async Task MeasureAsync(Contender contender, int runs, Results results)
     {
         var only = Environment.GetEnvironmentVariable("SWARM_APPLICATION_ONLY") ?? "";
-        var events = Events.All.Where(one => Regex.IsMatch(one.Name, only)).ToList();
+        var events = Events
+            .All.Concat(Events.All.Select(one => one with { Name = $"{DefaultChecks}, {one.Name}", HasDefaultChecks = true }))
+            .Where(one => Regex.IsMatch(one.Name, only))
+            .ToList();
         var cuts = PowerCut.All.Where(one => Regex.IsMatch(one.Name, only)).ToList();
         if (events.Count + cuts.Count == 0)
         {
@@ -25,20 +30,14 @@ internal static class ApplicationBenchmark
             events = [.. events.Where(one => !one.NeedsSwarm).OrderBy(one => one.UsesFloatingAddress)];
         }
 
-        for (var run = 0; run < runs && events.Count > 0; run++)
+        foreach (var alike in Enumerable.Range(0, runs).SelectMany(_ => events.GroupBy(one => one.HasDefaultChecks)))
         {
-            await contender.InLabAsync("bench-shop", 3, 2, async lab =>
+            // An event from which a peer does not recover uses up its lab.
+            Queue<Event> left = new(alike);
+            while (left.Count > 0)
             {
-                var shop = new Shop(new Cluster(lab, contender));
-                await shop.DeployAsync(databaseNode: "w1");
-
-                // An earlier Swarm would skip the migrations, and the shop would not recover.
-                var hasDeployments = (await shop.Cluster.RunAsync("$0 stack --help")).Contains("rollback", StringComparison.Ordinal);
-                foreach (var one in events.Where(one => one.Release is null || hasDeployments || !contender.IsSwarm))
-                {
-                    Add(one.Name, await Trial.RunAsync(shop, one));
-                }
-            });
+                await contender.InLabAsync("bench-shop", 3, 2, lab => RunAsync(new(lab, contender) { HasDefaultChecks = alike.Key }, left));
+            }
         }
 
         // Docker would start the database on another node, without its data.
@@ -47,6 +46,25 @@ internal static class ApplicationBenchmark
             foreach (var cut in cuts)
             {
                 await contender.InLabAsync("bench-cut", 3, 0, async lab => Add(cut.Name, await cut.RunAsync(new Cluster(lab, contender))));
+            }
+        }
+
+        async Task RunAsync(Cluster cluster, Queue<Event> left)
+        {
+            var shop = new Shop(cluster);
+            await shop.DeployAsync(databaseNode: "w1");
+            while (left.TryDequeue(out var one))
+            {
+                try
+                {
+                    Add(one.Name, await Trial.RunAsync(shop, one));
+                }
+                catch (Exception failure) when (!contender.IsSwarm && failure is (TimeoutException or InvalidOperationException))
+                {
+                    Console.Error.WriteLine($"{contender.Name} has not recovered from \"{one.Name}\": {failure.Message}");
+                    Add(one.Name, [Trial.Duration(Trial.Gap, Trial.Limit), new("runs without a recovery", 1)]);
+                    return;
+                }
             }
         }
 

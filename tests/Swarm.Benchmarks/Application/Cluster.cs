@@ -15,6 +15,9 @@ internal sealed class Cluster(LabApi lab, Contender contender)
 
     private readonly Dictionary<string, long> _returns = [];
 
+    /// <summary>Whether the shop's health checks have the default times, which a zero selects.</summary>
+    public bool HasDefaultChecks { get; init; }
+
     public LabApi Lab => lab;
 
     public bool IsSwarm => contender.IsSwarm;
@@ -27,7 +30,8 @@ internal sealed class Cluster(LabApi lab, Contender contender)
     /// <summary>Returns the output of a script, in which $0 is the contender's client. By default it calls a manager that is on.</summary>
     public async Task<string> RunAsync(string script, string? node = null)
     {
-        var start = new ProcessStartInfo("bash", ["-eo", "pipefail", "-c", script, contender.Client])
+        var settings = HasDefaultChecks ? "export CHECK_INTERVAL=0s START_PERIOD=0s START_INTERVAL=0s; " : "";
+        var start = new ProcessStartInfo("bash", ["-eo", "pipefail", "-c", settings + script, contender.Client])
         {
             Environment = { ["DOCKER_HOST"] = lab.Paths(node ?? LiveManager()).DockerHost },
             RedirectStandardOutput = true,

@@ -19,6 +19,9 @@ internal sealed record Event(string Name, Func<Trial, Task<Figure[]>> HappenAsyn
 
     /// <summary>Docker keeps no copy of a volume, and neither stops nor undoes a deployment as a whole.</summary>
     public bool NeedsSwarm { get; init; }
+
+    /// <inheritdoc cref="Cluster.HasDefaultChecks"/>
+    public bool HasDefaultChecks { get; init; }
 }
 
 /// <summary>What happens to the cluster while the shop takes orders.</summary>

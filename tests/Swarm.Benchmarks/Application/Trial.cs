@@ -8,6 +8,8 @@ internal sealed record Figure(string What, double Value, string Unit = "", doubl
 /// <summary>One event under a stream of orders, from a sound shop to the figures.</summary>
 internal sealed class Trial(Shop shop, Layout layout, Customers customers)
 {
+    public const string Gap = "longest time without a completed order";
+
     /// <summary>How long the shop is given to recover.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
@@ -61,7 +63,7 @@ internal sealed class Trial(Shop shop, Layout layout, Customers customers)
         var own = await due.HappenAsync(trial);
         return
         [
-            Duration("longest time without a completed order", trial.LongestGap()),
+            Duration(Gap, trial.LongestGap()),
             new("failed requests", trial.Failed.Count),
             new("lost orders", trial.Lost.Count),
             .. own,
