@@ -30,29 +30,28 @@ public sealed class DrainWaitTests
         Assert.Equal((0, "web.w1 is still on the node\n"), (run.Status, run.Error));
     }
 
-    /// <summary>The list of tasks is read before the drain, and then in each poll.</summary>
+    /// <summary>The tasks are listed before the drain, and then in each poll. A third list shows that the command has watched.</summary>
     [Theory]
-    [InlineData("true", "shutdown", false)]
-    [InlineData("true", "failed", true)]
-    [InlineData("null", "shutdown", true)]
-    public async Task Moved_task_is_watched_only_if_it_has_crashed_or_its_revision_is_not_stable(
-        string isStable,
-        string end,
+    [InlineData(1, 0, 2, false)]
+    [InlineData(1, 0, 1, true)]
+    [InlineData(1, 1, 2, true)]
+    [InlineData(2, 0, 2, true)]
+    public async Task Moved_task_is_watched_only_if_it_is_alone_or_has_crashed_or_is_not_stable(
+        int revision,
+        int restarts,
+        int replicas,
         bool isWatched
     )
     {
         const string node = """{"ID":"w1","Version":{"Index":1},"Spec":{"Availability":"drain"}}""";
-        var lists = new Queue<string>([
-            $"[{TaskOf("a", "w1", "running", "running")}]",
-            $"[{TaskOf("b", "w2", "shutdown", end)},{TaskOf("c", "w2", "running", "running")}]",
-            "[]",
-        ]);
+        var elsewhere = Enumerable.Range(1, replicas).Select(slot => TaskOf(slot, "w2"));
+        var lists = new Queue<string>([$"[{TaskOf(1, "w1")}]", $"[{string.Join(',', elsewhere)}]", "[]"]);
         await using var engine = await FakeEngine.StartAsync(context =>
             context.Response.WriteAsync(
                 Path.GetFileName(context.Request.Path.Value) switch
                 {
                     "tasks" => lists.Dequeue(),
-                    "services" => $$"""[{"ID":"web","IsStable":{{isStable}}}]""",
+                    "services" => """[{"ID":"web","Revision":1,"IsStable":true}]""",
                     _ => node,
                 }
             )
@@ -63,10 +62,10 @@ public sealed class DrainWaitTests
 
         Assert.Equal((0, isWatched), (run.Status, lists.Count == 0));
 
-        static string TaskOf(string id, string node, string desired, string state) =>
-            $$$"""
-            {"ID":"{{{id}}}","ServiceID":"web","Slot":1,"NodeID":"{{{node}}}",
-             "DesiredState":"{{{desired}}}","Status":{"State":"{{{state}}}"}}
-            """;
+        string TaskOf(int slot, string nodeId) =>
+            $$"""
+                {"ID":"{{nodeId}}-{{slot}}","ServiceID":"web","Slot":{{slot}},"NodeID":"{{nodeId}}","Revision":{{revision}},
+                 "Status":{"State":"running"},"DesiredState":"running","Restarts":{{restarts}} }
+                """;
     }
 }

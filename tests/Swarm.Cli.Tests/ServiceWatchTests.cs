@@ -50,10 +50,10 @@ public sealed class ServiceWatchTests
     [Fact]
     public void Stable_revision_is_watched_in_a_slot_where_it_has_crashed()
     {
-        var (stable, crashed) = (Replicated with { IsStable = true }, Task("failed", "exit 1", desired: "shutdown", age: 1));
-        Assert.Null(Look(0, stable, Task("running"), crashed));
-        Assert.Null(Look(4.9, stable, Task("running"), crashed));
-        Assert.Equal(ServiceVerdict.Converged, Look(5, stable, Task("running"), crashed));
+        var (stable, restart) = (Replicated with { IsStable = true }, Task("running") with { Restarts = 1 });
+        Assert.Null(Look(0, stable, restart));
+        Assert.Null(Look(4.9, stable, restart));
+        Assert.Equal(ServiceVerdict.Converged, Look(5, stable, restart));
     }
 
     [Fact]

@@ -21,6 +21,7 @@ internal static class TaskMapping
             Spec = TaskSpecWriter.Write(task.Spec, defaults: false),
             ServiceID = task.ServiceId,
             Revision = NullIfDefault(task.Revision),
+            Restarts = NullIfDefault(task.Restarts),
             Sequence = (task.Meta.CreatedAt - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond,
             Slot = NullIfDefault(SlotOf(task)),
             NodeID = NullIfEmpty(task.NodeId),

@@ -10,8 +10,7 @@ internal sealed class DrainWait(Session session, string nodeId)
 
     /// <summary>A task that keeps crashing also runs now and then.</summary>
     private static readonly TimeSpan StableTime = TimeSpan.FromSeconds(5);
-    private static readonly string[] Crashed = ["complete", "failed"];
-    private static readonly string[] Ended = [.. Crashed, "shutdown", "rejected", "orphaned"];
+    private static readonly string[] Ended = ["complete", "shutdown", "failed", "rejected", "orphaned"];
 
     /// <summary>The names of the slots that have been seen on the node. Global services and jobs have no replica to wait for.</summary>
     private readonly HashSet<string> _moved = [];
@@ -20,8 +19,8 @@ internal sealed class DrainWait(Session session, string nodeId)
     /// <summary>The tasks that had been given up before the drain. Their errors say nothing about it.</summary>
     private readonly HashSet<string> _earlier = [];
 
-    /// <summary>The services whose revision has proved itself. Their tasks are watched only if they crash on their new nodes.</summary>
-    private readonly HashSet<string> _stable = [];
+    /// <summary>The revisions that have proved themselves.</summary>
+    private readonly HashSet<(string? ServiceId, int? Revision)> _stable = [];
 
     /// <summary>Notes the node's tasks before the drain, which may end some of them at once.</summary>
     public async Task BeginAsync(CancellationToken cancellation)
@@ -29,7 +28,7 @@ internal sealed class DrainWait(Session session, string nodeId)
         var tasks = await TasksAsync(cancellation);
         _earlier.UnionWith(tasks.Where(task => task.DesiredState == "shutdown").Select(task => task.ID));
         var services = await Polling.AskAsync(session, () => session.Engine.ServicesAsync(cancellation), cancellation);
-        _stable.UnionWith(services.Where(service => service.IsStable == true).Select(service => service.ID));
+        _stable.UnionWith(services.Where(service => service.IsStable == true).Select(service => ((string?)service.ID, service.Revision)));
     }
 
     /// <exception cref="CommandException">The drain was taken back, or a task that has left does not run elsewhere.</exception>
@@ -59,7 +58,7 @@ internal sealed class DrainWait(Session session, string nodeId)
                     Print("the node is finishing the requests of its visitors");
                 }
             }
-            else if (!slots.Any(NeedsWatch) || session.Time.GetElapsedTime(lastOpen) >= StableTime)
+            else if (session.Time.GetElapsedTime(lastOpen) >= WatchOf(slots.SelectMany(slot => slot)))
             {
                 if (slots.Any(slot => slot.Any(IsOnNode)))
                 {
@@ -96,10 +95,17 @@ internal sealed class DrainWait(Session session, string nodeId)
             ? $": {troubled.Status!.Err}"
             : "";
 
-    private bool NeedsWatch(IGrouping<string, TaskInspect> slot)
+    /// <summary>Returns how long the moved tasks must run. The only task of a service must at least survive its start.</summary>
+    private TimeSpan WatchOf(IEnumerable<TaskInspect> tasks)
     {
-        var hasCrashed = slot.Any(task => !_earlier.Contains(task.ID) && task.NodeID != nodeId && Crashed.Contains(task.Status?.State));
-        return _moved.Contains(slot.Key) && (hasCrashed || !_stable.Contains(slot.First().ServiceID ?? ""));
+        var running = tasks.Where(task => task is { DesiredState: "running", Status.State: "running" }).ToLookup(task => task.ServiceID);
+        var moved = running.SelectMany(ofService => ofService).Where(task => _moved.Contains(SlotOf(task))).ToList();
+        if (moved.Exists(task => task.Restarts > 0 || !_stable.Contains((task.ServiceID, task.Revision))))
+        {
+            return StableTime;
+        }
+
+        return moved.Exists(task => running[task.ServiceID].Count() == 1) ? Model.Convergence.TimeLimits.Start : TimeSpan.Zero;
     }
 
     private bool IsOnNode(TaskInspect task) => task.NodeID == nodeId && !Ended.Contains(task.Status?.State);

@@ -76,6 +76,7 @@ internal static class WireFacts
             CreatedAt = Time(task.CreatedAt),
             UpdatedAt = Time(task.UpdatedAt),
             IsUp = state == TaskState.Running && error.Length == 0,
+            IsRestart = task.Restarts > 0,
             Obstacle = TaskObstacles.Of(task),
             Message = task.Status?.Message ?? "",
             Error = error,

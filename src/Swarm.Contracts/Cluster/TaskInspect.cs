@@ -24,6 +24,9 @@ public sealed record TaskInspect
     /// <summary>An extension: the number of the service's revision that the task runs.</summary>
     public int? Revision { get; init; }
 
+    /// <summary>An extension: how many tasks of its slot have ended by themselves in a row before it. It is missing if none has.</summary>
+    public long? Restarts { get; init; }
+
     /// <summary>An extension: a task that was created later has a higher number, even if a clock was set back.</summary>
     public long? Sequence { get; init; }
 }

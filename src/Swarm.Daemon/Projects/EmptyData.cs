@@ -26,13 +26,12 @@ internal static class EmptyData
             {
                 { ReadOnly: true } or { Kind: MountKind.Image } => false,
                 { Kind: MountKind.Tmpfs } => CoversVolumeOfImage(container, mount.Destination),
-                _ => IsAt(Path.Join(mount.Source, mount.Subpath)) != false,
+                _ => MayBeEmpty(Path.Join(mount.Source, mount.Subpath)),
             }
         );
 
     /// <summary>Empty directories and empty files, such as .gitkeep, are no data.</summary>
-    /// <returns><c>null</c> if a file server keeps root out.</returns>
-    internal static bool? IsAt(string path)
+    private static bool MayBeEmpty(string path)
     {
         if (!Directory.Exists(path))
         {
@@ -46,7 +45,7 @@ internal static class EmptyData
         }
         catch (Exception e) when (e is UnauthorizedAccessException or IOException)
         {
-            return null;
+            return true; // a file server may keep root out
         }
     }
 

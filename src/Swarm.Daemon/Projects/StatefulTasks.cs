@@ -61,6 +61,7 @@ internal sealed class StatefulTasks(ContainerEngine engine, ProjectFiles project
         request is { Hostname: null or "", HostConfig.NetworkMode: not "host" }
         && !task.Spec.Container.Mounts.Any(mount => MountPaths.HasDockerSocket(mount.Source));
 
+    /// <summary>Empty files, such as .gitkeep, are no data.</summary>
     private bool IsEmpty(MountRequest mount)
     {
         // A device is not mounted yet.
@@ -70,6 +71,18 @@ internal sealed class StatefulTasks(ContainerEngine engine, ProjectFiles project
         }
 
         var root = mount.Type == "bind" ? engine.BindSources.PathOf(mount.Source!) : engine.Volumes.DataPath(mount.Source!);
-        return EmptyData.IsAt(Path.Join(root, mount.VolumeOptions?.Subpath)) == true;
+        var folder = new DirectoryInfo(Path.Join(root, mount.VolumeOptions?.Subpath));
+        try
+        {
+            return !Path.Exists(folder.FullName)
+                || (
+                    folder.Exists
+                    && folder.EnumerateFileSystemInfos().All(entry => entry is FileInfo { Length: 0 } or { Name: "lost+found" })
+                );
+        }
+        catch (UnauthorizedAccessException)
+        {
+            return false; // a file server may keep root out
+        }
     }
 }

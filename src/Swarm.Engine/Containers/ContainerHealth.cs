@@ -84,7 +84,7 @@ internal sealed partial class ContainerHealth(
                 var (frozen, taken) = (container.FrozenTime - before, Now() - began);
                 excused += frozen;
 
-                var (isPassed, counts) = (probe?.ExitCode == 0, schedule.CountsFailure(next, began));
+                var (isPassed, counts) = (probe?.ExitCode == 0, schedule.CountsFailure(next));
                 schedule = schedule.After(next, isPassed, began, Now());
 
                 // Short freezes do not excuse a probe that hangs.

@@ -36,7 +36,8 @@ internal sealed record ProbeSchedule(HealthPlan Plan, TimeSpan Due, bool HasPass
         return isEarlyWanted && early < left ? new(early, IsRegular: false) : new(left, IsRegular: true);
     }
 
-    internal bool CountsFailure(NextProbe probe, TimeSpan began) => probe.IsRegular && (HasPassed || began >= Plan.StartPeriod);
+    /// <summary>It does not matter when the probe really began, because an early one that hung may have delayed it.</summary>
+    internal bool CountsFailure(NextProbe probe) => probe.IsRegular && (HasPassed || Due >= Plan.StartPeriod);
 
     internal ProbeSchedule After(NextProbe probe, bool isPassed, TimeSpan began, TimeSpan now) =>
         (probe.IsRegular ? From(Plan, now, HasPassed || isPassed) : this) with

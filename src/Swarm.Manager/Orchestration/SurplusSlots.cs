@@ -51,13 +51,17 @@ internal static class SurplusSlots
         }
     }
 
-    /// <summary>The slot on the node with the service's data stays, and so do waiting canaries. Those on drained nodes go early.</summary>
-    private static (bool, bool, bool, (bool, RevisionState?), bool) WorthOf(ServicePass pass, Slot slot) =>
+    /// <summary>
+    /// The slot on the node with the service's data stays, and so do waiting canaries and the last proven task. Others on drained nodes go
+    /// early.
+    /// </summary>
+    private static (bool, bool, bool, (bool, RevisionState?), bool, bool) WorthOf(ServicePass pass, Slot slot) =>
         (
             slot.Live.Any(task => IsWithData(pass.Volumes, task)),
             pass.KeepingSlots.Contains(slot.Key.Number),
             Canary.Stays(pass, slot),
             pass.RankOf(slot),
+            slot.Live.Any(pass.IsLastProven),
             slot.Live.FirstOrDefault(pass.Serves) is { } serving && !NodeHealth.IsDrained(pass.View.Nodes.Find(serving.NodeId)!)
         );
 

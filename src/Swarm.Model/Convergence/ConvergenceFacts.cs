@@ -39,6 +39,9 @@ public sealed record TaskFacts(string Id, TaskState State, TaskState DesiredStat
     /// <summary>Whether it runs, is healthy, and has a node that responds.</summary>
     public bool IsUp { get; init; }
 
+    /// <summary>Whether it replaces a task that has ended by itself. That task's record may be gone.</summary>
+    public bool IsRestart { get; init; }
+
     public TaskObstacle Obstacle { get; init; }
 
     public string Message { get; init; } = "";
@@ -54,8 +57,6 @@ public sealed record TaskFacts(string Id, TaskState State, TaskState DesiredStat
     internal bool IsMeantToRun => DesiredState <= TaskState.Running;
 
     internal bool HasFailed => State is TaskState.Failed or TaskState.Rejected;
-
-    internal bool HasEndedByItself => HasFailed || State == TaskState.Complete;
 }
 
 /// <param name="Message">Docker's status of the update.</param>

@@ -26,7 +26,7 @@ public sealed record Progress(int Done, int Wanted)
     /// <summary>When the last of the slots that are done became so.</summary>
     internal DateTimeOffset DoneAt { get; private init; }
 
-    /// <summary>The same, among the slots in which an earlier task has ended by itself.</summary>
+    /// <summary>The same, among the slots whose task is a restart.</summary>
     internal DateTimeOffset RestartedAt { get; private init; }
 
     public static Progress Of(ConvergenceFacts facts)
@@ -37,10 +37,6 @@ public sealed record Progress(int Done, int Wanted)
             .Where(slot => IsInUse(slot, isJob))
             .ToList();
         var proofs = slots.Select(slot => ProofOf(facts, slot)).OfType<TaskFacts>().ToList();
-        var restarts = slots
-            .Where(slot => slot.Exists(task => task.HasEndedByItself))
-            .Select(slot => ProofOf(facts, slot))
-            .OfType<TaskFacts>();
         var open = slots.FindAll(slot => ProofOf(facts, slot) is null);
         var newest = open.ConvertAll(slot => slot[0]);
         var tasks = open.SelectMany(slot => slot).ToList();
@@ -55,7 +51,7 @@ public sealed record Progress(int Done, int Wanted)
             FirstStart = newest.Find(task => task.Obstacle == TaskObstacle.FirstStart)?.Error,
             FailedTaskId = tasks.Where(task => task.HasFailed).MaxBy(task => task.CreatedAt)?.Id ?? "",
             DoneAt = proofs.Select(task => task.UpdatedAt).DefaultIfEmpty().Max(),
-            RestartedAt = restarts.Select(task => task.UpdatedAt).DefaultIfEmpty().Max(),
+            RestartedAt = proofs.Where(task => task.IsRestart).Select(task => task.UpdatedAt).DefaultIfEmpty().Max(),
         };
     }
 
@@ -115,7 +111,7 @@ public sealed record Progress(int Done, int Wanted)
         var waitsForItsTurn = newest.DesiredState == TaskState.Ready;
         var isUnprovenServer = !isJob && newest.State == TaskState.Running;
         var isTried = !hasEnded && !waitsForItsTurn && !isUnprovenServer;
-        if (isTried || slot.Find(task => task.HasEndedByItself) is not { } ended)
+        if (isTried || slot.Find(task => task.HasFailed || task.State == TaskState.Complete) is not { } ended)
         {
             return null;
         }

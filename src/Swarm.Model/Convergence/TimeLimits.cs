@@ -9,6 +9,9 @@ public sealed record TimeLimits(TimeSpan Monitor, TimeSpan WithProblem, TimeSpan
     /// <summary>Long enough for a few restarts.</summary>
     public static readonly TimeSpan DefaultWithProblem = TimeSpan.FromSeconds(30);
 
+    /// <summary>Long enough to see a task that cannot start on its node, for example because a file is missing there.</summary>
+    public static readonly TimeSpan Start = TimeSpan.FromSeconds(1);
+
     /// <summary>The time for a problem if nothing is being tried again, or if that cannot help.</summary>
     internal static readonly TimeSpan Final = TimeSpan.FromSeconds(3);
 

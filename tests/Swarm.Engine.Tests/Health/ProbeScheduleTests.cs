@@ -48,6 +48,15 @@ public sealed class ProbeScheduleTests
     }
 
     [Fact]
+    public void Early_probe_that_hangs_makes_no_failure_count_sooner()
+    {
+        Assert.InRange(FirstCounted(isEarly: true), FirstCounted(isEarly: false), 60);
+
+        static double FirstCounted(bool isEarly) =>
+            Run(new() { StartPeriod = 10 * Second }, isEarly, _ => false, takes: 10).First(probe => probe.Counts).At;
+    }
+
+    [Fact]
     public void Start_period_ends_when_a_regular_probe_passes()
     {
         var probes = Run(new() { StartPeriod = 600 * Second }, isEarly: false, now => now is > 6 and < 11);
@@ -76,7 +85,7 @@ public sealed class ProbeScheduleTests
             var next = schedule.Next(now, isEarly);
             var began = now + next.Pause;
             var isPassed = passes(began.TotalSeconds);
-            yield return new(began.TotalSeconds, isPassed, schedule.CountsFailure(next, began));
+            yield return new(began.TotalSeconds, isPassed, schedule.CountsFailure(next));
 
             now = began + TimeSpan.FromSeconds(takes);
             (schedule, isEarly) = (schedule.After(next, isPassed, began, now), isEarly && !isPassed);

@@ -67,11 +67,29 @@ public sealed class WatchOnceTests : MishapTest
         Assert.NotEqual(0, CountOf("quick:2"));
     }
 
-    [Fact]
-    public void Only_replica_outlives_a_release_that_starts_first_and_then_crashes()
+    [Theory]
+    [InlineData(1, false, 0.5)]
+    [InlineData(3, true, 3)]
+    public void Rollback_of_a_paused_update_is_paused_if_its_task_crashes_while_it_is_watched(ulong replicas, bool hasTerms, double uptime)
     {
-        Deploy(Quick with { Replicas = 1, Update = StartFirst });
-        UpdateTo(SimulatedImages.Crashing);
+        Deploy(Quick with { Replicas = replicas, Rollback = hasTerms ? OneByOne : null });
+        UpdateTo(SimulatedImages.Broken);
+        Run(20);
+        RollBack();
+        Assert.True(World.Run(TimeSpan.FromSeconds(60), () => CountOf("quick:1") == (int)replicas));
+        Run(uptime);
+        Crash(Serving.Single(task => !Originals.Contains(task.Id)));
+        Run(1);
+        Assert.Equal(UpdateState.RollbackPaused, Status.State);
+    }
+
+    [Theory]
+    [InlineData(SimulatedImages.Crashing, 5)]
+    [InlineData(SimulatedImages.Leaking, 15)]
+    public void Only_replica_outlives_a_release_that_starts_first_and_crashes_within_the_monitor_period(string image, double monitor)
+    {
+        Deploy(Quick with { Replicas = 1, Update = StartFirst with { Monitor = TimeSpan.FromSeconds(monitor) } });
+        UpdateTo(image);
         Run(60);
 
         Assert.Equal(UpdateState.Paused, Status.State);
@@ -105,6 +123,24 @@ public sealed class WatchOnceTests : MishapTest
         }
 
         Assert.Contains(Serving, task => Originals.Contains(task.Id));
+    }
+
+    [Fact]
+    public void Scaling_down_keeps_the_last_proven_task_even_on_a_drained_node()
+    {
+        Workers[1..].ForEach(worker => User.Set(worker, NodeAvailability.Pause));
+        Deploy(Quick with { Replicas = 2 });
+        User.Set(Workers[1], NodeAvailability.Active);
+        User.Set(Workers[0], NodeAvailability.Drain);
+        Assert.True(World.Run(TimeSpan.FromSeconds(30), () => Workers[1].Executor.Serving.Any()));
+        Run(0.5);
+        Scale(1);
+        Run(0.05);
+
+        Assert.Equal(
+            TaskState.Remove,
+            Tasks.Single(task => task.NodeId == Workers[1].Id && task.Status.State == TaskState.Running).DesiredState
+        );
     }
 
     [Fact]

@@ -63,6 +63,7 @@ public static class StoredFacts
             CreatedAt = task.Meta.CreatedAt,
             UpdatedAt = task.Meta.UpdatedAt,
             IsUp = ServiceTrouble.Runs(view, task),
+            IsRestart = task.Restarts > 0,
             Obstacle = task.Status.Obstacle,
             Message = task.Status.Message,
             Error = task.Status.Error,

@@ -105,8 +105,12 @@ public static class RollingUpdate
     /// <summary>Returns whether the new tasks have been watched for long enough, and the old ones have had a moment to stop.</summary>
     private static bool HasSettled(ServicePass pass, ServiceUpdate update, DateTimeOffset lastStep)
     {
-        // After failures, one task that has lasted says little about the others. An automatic update keeps no user waiting.
-        var watchesAll = !update.FailedSlots.IsEmpty || ImageHistory.Current(pass.Service) is not null;
+        // After failures, one task that has lasted says little about the others, and so does one that the update has not started.
+        var hasOlderTasks = pass
+            .Kept.SelectMany(slot => slot.Live)
+            .Any(task => task.Meta.CreatedAt < update.StartedAt && !pass.HasDrifted(task));
+        var isTrialWeak = !update.FailedSlots.IsEmpty || (hasOlderTasks && pass.Update.Trial > TimeSpan.Zero);
+        var watchesAll = isTrialWeak || ImageHistory.Current(pass.Service) is not null;
         var areWatched = watchesAll ? pass.HasPassed(lastStep, pass.Update.Watch) : HasStartedOnEachNode(pass);
         return areWatched && pass.StoppingTasks.All(task => pass.HasPassed(task.Meta.UpdatedAt, pass.Update.ShortWatch));
     }

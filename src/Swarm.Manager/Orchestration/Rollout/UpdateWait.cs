@@ -93,6 +93,9 @@ internal sealed record UpdateWait(UpdateObstacle Reason, string Text)
             { Obstacle: TaskObstacle.FirstStart } => Start($"task {task.Id} on node {node} to become healthy: {error}"),
             { State: TaskState.Preparing } => Start($"node {node} to prepare task {task.Id}: {task.Status.Message}"),
             { State: TaskState.Starting } => Start($"task {task.Id} on node {node} to become healthy"),
+            { State: TaskState.Running } when slot.Progress == SlotProgress.Preparing && pass.Serves(task) => Start(
+                $"task {task.Id} to prove itself"
+            ),
             { State: TaskState.Ready } when slot.Progress == SlotProgress.Preparing => Start("the other replicas to run"),
             { State: TaskState.Ready } when !pass.AreOthersStopped(slot.Slot, task) => Start($"the predecessor of task {task.Id} to stop"),
             _ => Start($"task {task.Id} to start"),

@@ -6,7 +6,7 @@ namespace Swarm.Manager.Orchestration.Slots;
 /// <summary>Keeps a service's last proven task until a replacement has lasted. A task that has just started may be about to crash.</summary>
 internal sealed class ProvenTasks(StoreView view, Service service, DateTimeOffset now)
 {
-    private readonly TimeSpan _proofTime = new UpdateTerms(service).ProofTime;
+    private readonly UpdateTerms _terms = new(service);
 
     internal bool IsProven(SwarmTask task) => ServingTasks.Serves(view, task) && ProvenAt(task) <= now;
 
@@ -25,5 +25,5 @@ internal sealed class ProvenTasks(StoreView view, Service service, DateTimeOffse
 
     /// <summary>The record's own time would not do, because a rebalance or a new revision number rewrites tasks that keep running.</summary>
     private DateTimeOffset ProvenAt(SwarmTask serving) =>
-        (serving.Status.ReportedAt ?? serving.Meta.UpdatedAt) - serving.Uptime + _proofTime;
+        (serving.Status.ReportedAt ?? serving.Meta.UpdatedAt) - serving.Uptime + _terms.ProofTimeOf(serving);
 }

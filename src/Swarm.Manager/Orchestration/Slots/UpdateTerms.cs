@@ -1,4 +1,5 @@
 using Swarm.Model;
+using Swarm.Model.Convergence;
 
 namespace Swarm.Manager.Orchestration.Slots;
 
@@ -7,9 +8,6 @@ public sealed class UpdateTerms(Service service)
 {
     /// <summary>SwarmKit's default monitor period.</summary>
     private static readonly TimeSpan DefaultMonitor = TimeSpan.FromSeconds(5);
-
-    /// <summary>Long enough to see a task that cannot start on its node, for example because a file is missing there.</summary>
-    private static readonly TimeSpan StartWatch = TimeSpan.FromSeconds(1);
 
     public static readonly UpdateConfig Default = new() { Parallelism = 1 };
 
@@ -54,10 +52,19 @@ public sealed class UpdateTerms(Service service)
     internal TimeSpan Trial => IsProven ? TimeSpan.Zero : Watch;
 
     /// <summary>How long a new task must have run on each of the service's nodes before the update completes.</summary>
-    internal TimeSpan NodeWatch => Trial < StartWatch ? Trial : StartWatch;
+    internal TimeSpan NodeWatch => Watch < TimeLimits.Start ? Watch : TimeLimits.Start;
 
-    /// <summary>How long a task must serve to count as proven. A rollback is urgent, so it waits less for that.</summary>
-    internal TimeSpan ProofTime => IsRollingBack && IsProven ? StartWatch : ShortWatch;
+    /// <summary>Returns how long a task must serve to count as proven. A rollback is urgent, so it waits less for that.</summary>
+    internal TimeSpan ProofTimeOf(SwarmTask task)
+    {
+        if (IsProven)
+        {
+            return IsRollingBack ? TimeLimits.Start : ShortWatch;
+        }
+
+        var isTried = IsActive && IsOnTrial && task.Revision == service.Update!.To;
+        return isTried ? Config.Monitor : ShortWatch;
+    }
 
     /// <summary>A new task that ends within this time has failed. As in SwarmKit, zero means the default.</summary>
     internal TimeSpan FailureTime => Watch > TimeSpan.Zero ? Watch : DefaultMonitor;
