@@ -258,7 +258,9 @@ public sealed partial class MountPlanTests
             };
         }
 
-        _archives.AddRange(_plan.Stack.Secrets.Select(file => new SentArchive(file.Key, file.Key, file.Key, ContentMark.Of(file.Content))));
+        _archives.AddRange(
+            _plan.Stack.Secrets.Select(file => new SentArchive(file.Key, file.Key, file.Key, new ContentMark(file.Content!).After(null)))
+        );
     }
 
     private void Advises(string volumes, string remedy, int replicas = 1)

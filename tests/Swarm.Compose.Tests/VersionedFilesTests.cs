@@ -26,6 +26,20 @@ public sealed class VersionedFilesTests
     }
 
     [Fact]
+    public void New_version_of_a_secret_has_the_salt_of_the_last_one()
+    {
+        var last = new ContentMark([1]).After(null);
+        var labels = new Dictionary<string, string?>(Labels(last)) { [StackLabels.Key] = Key.Key };
+        var plan = new FilePlan("secret", "shop", [Key], [new("id", "shop_key", labels, null)], lost: []);
+
+        var next = new ContentMark(Key.Content!).After(plan.LastMarkOf(Key.Key));
+
+        Assert.Equal(last.Split('.')[0], next.Split('.')[0]);
+        Assert.NotEqual(last, next);
+        Assert.Null(plan.LastMarkOf("other"));
+    }
+
+    [Fact]
     public void Objects_outside_the_stack_are_not_used()
     {
         var foreign = new VersionedFiles(
@@ -52,13 +66,12 @@ public sealed class VersionedFilesTests
     [Fact]
     public void Mark_only_matches_its_content_and_is_salted()
     {
-        var mark = ContentMark.Of("a"u8);
-        Assert.True(ContentMark.Matches(mark, "a"u8));
-        Assert.False(ContentMark.Matches(mark, "b"u8));
-        Assert.NotEqual(mark, ContentMark.Of("a"u8));
-        Assert.All(new[] { null, "", ".", "x.y", mark + "0", mark.Replace('.', '0') }, wrong =>
-            Assert.False(ContentMark.Matches(wrong, "a"u8))
-        );
+        var (a, b) = (new ContentMark([1]), new ContentMark([2]));
+        var mark = a.After(null);
+        Assert.True(a.Matches(mark));
+        Assert.False(b.Matches(mark));
+        Assert.NotEqual(mark, a.After(null));
+        Assert.All(new[] { null, "", ".", "x.y", mark + "0", mark.Replace('.', '0') }, wrong => Assert.False(a.Matches(wrong)));
     }
 
     private static VersionedFiles Of(params (string Name, string Content)[] secrets) =>
@@ -68,7 +81,7 @@ public sealed class VersionedFilesTests
                 .. secrets.Select(one => new DeployedFile(
                     "id-" + one.Name,
                     one.Name,
-                    Labels(ContentMark.Of(Encoding.UTF8.GetBytes(one.Content))),
+                    Labels(new ContentMark(Encoding.UTF8.GetBytes(one.Content)).After(null)),
                     null
                 )),
             ]

@@ -4,9 +4,10 @@ namespace Swarm.Compose.Deployment;
 
 /// <summary>
 /// Detects changes of secrets, whose content the engine does not return. The mark is a salted, slow digest (PBKDF2, RFC
-/// 8018), so that users who may list secrets cannot guess a short one from its label.
+/// 8018), so that users who may list secrets cannot guess a short one from its label. The versions of one secret share their salt, so
+/// that one digest serves to compare a content with all of them.
 /// </summary>
-internal static class ContentMark
+internal sealed class ContentMark(byte[] content)
 {
     /// <summary>Takes about 0.1 s, which is acceptable because a stack has few secrets.</summary>
     private const int Iterations = 200_000;
@@ -14,26 +15,33 @@ internal static class ContentMark
     private const int SaltBytes = 16,
         DigestBytes = 32;
 
-    public static string Of(ReadOnlySpan<byte> content)
+    private readonly Dictionary<string, byte[]> _bySalt = [];
+
+    /// <param name="earlier">The mark of another version of the secret, if there is one.</param>
+    public string After(string? earlier)
     {
-        var salt = RandomNumberGenerator.GetBytes(SaltBytes);
-        return $"{Convert.ToHexStringLower(salt)}.{Convert.ToHexStringLower(Digest(content, salt))}";
+        var salt = PartsOf(earlier)?.Salt ?? RandomNumberGenerator.GetHexString(SaltBytes * 2, lowercase: true);
+        return $"{salt}.{Convert.ToHexStringLower(DigestWith(salt))}";
     }
 
     /// <summary>Returns whether the mark belongs to the content. A malformed mark never matches.</summary>
-    public static bool Matches(string? mark, ReadOnlySpan<byte> content)
+    public bool Matches(string? mark) =>
+        PartsOf(mark) is var (salt, digest) && CryptographicOperations.FixedTimeEquals(DigestWith(salt), Convert.FromHexString(digest));
+
+    private static (string Salt, string Digest)? PartsOf(string? mark) =>
+        mark?.Split('.') is [{ Length: SaltBytes * 2 } salt, { Length: DigestBytes * 2 } digest]
+        && (salt + digest).All(char.IsAsciiHexDigit)
+            ? (salt, digest)
+            : null;
+
+    private byte[] DigestWith(string salt)
     {
-        if (
-            mark?.Split('.') is not [{ Length: SaltBytes * 2 } salt, { Length: DigestBytes * 2 } digest]
-            || !(salt + digest).All(char.IsAsciiHexDigit)
-        )
+        if (!_bySalt.TryGetValue(salt, out var digest))
         {
-            return false;
+            digest = Rfc2898DeriveBytes.Pbkdf2(content, Convert.FromHexString(salt), Iterations, HashAlgorithmName.SHA256, DigestBytes);
+            _bySalt[salt] = digest;
         }
 
-        return CryptographicOperations.FixedTimeEquals(Digest(content, Convert.FromHexString(salt)), Convert.FromHexString(digest));
+        return digest;
     }
-
-    private static byte[] Digest(ReadOnlySpan<byte> content, byte[] salt) =>
-        Rfc2898DeriveBytes.Pbkdf2(content, salt, Iterations, HashAlgorithmName.SHA256, DigestBytes);
 }

@@ -58,6 +58,14 @@ internal sealed class FilePlan
     internal static string? ArchiveText(StackFile file) =>
         file.Labels.GetValueOrDefault(Model.ProjectLabels.Path) is { } path ? $"{path} ({HumanUnits.Size(file.Content!.Length)})" : null;
 
+    /// <summary>Returns the mark of a secret's newest version, or <c>null</c> if it has none.</summary>
+    internal string? LastMarkOf(string key) =>
+        _deployed
+            .Where(one => one.Labels.GetValueOrDefault(StackLabels.Namespace) == _stack)
+            .Where(one => one.Labels.GetValueOrDefault(StackLabels.Key) == key)
+            .MaxBy(one => one.CreatedAt)
+            ?.Labels.GetValueOrDefault(StackLabels.Mark);
+
     internal void Created(StackFile file, string id) => Versions[file.Key] = Versions[file.Key] with { Id = id };
 
     /// <summary>Takes over the versions that the managers have chosen.</summary>

@@ -60,7 +60,8 @@ internal sealed class FileUploads(EngineClient client, StackPlan plan, DeployOut
 
     private async Task<SecretSpec> SecretOfAsync(StackFile file, CancellationToken cancellation)
     {
-        var labels = new Dictionary<string, string?>(file.Labels) { [StackLabels.Mark] = ContentMark.Of(file.Content) };
+        var mark = new ContentMark(file.Content!).After(plan.Secrets.LastMarkOf(file.Key));
+        var labels = new Dictionary<string, string?>(file.Labels) { [StackLabels.Mark] = mark };
         var secret = StackPlan.SecretOf(file) with { Labels = labels };
         if (FilePlan.ArchiveText(file) is not { } text)
         {

@@ -32,7 +32,7 @@ internal sealed class ProjectPlan
         Remarks.Problems.AddRange(Unforced(_losses.Describe(LossesOf(keeping))));
         Remarks.Warnings.AddRange(_losses.Notes());
 
-        var delivery = new FileDelivery(state, Remarks, options.Forces, (mark, archive) => ContentMark.Matches(mark, archive));
+        var delivery = new FileDelivery(state, Remarks, options.Forces, (mark, archive) => new ContentMark(archive).Matches(mark));
         var rewritten = chosen.Apply(delivery, Remarks, options.Forces);
         (var placed, _placement) = new OneMachine(rewritten, state, Mounts, Remarks).Place(options.Node);
 

@@ -29,17 +29,14 @@ internal sealed class VersionedFiles(string stack, IReadOnlyList<DeployedFile> d
     private const int MaxNameLength = 64;
 
     /// <summary>Returns the version with the same content, or <c>null</c> if there is none.</summary>
-    internal DeployedFile? FindSame(StackFile file) =>
-        VersionsOf(file)
-            .OrderByDescending(one => NumberOf(file, one))
-            .FirstOrDefault(one =>
-                BelongsToStack(one)
-                && (
-                    one.Content is { } content
-                        ? content.AsSpan().SequenceEqual(file.Content)
-                        : ContentMark.Matches(one.Labels.GetValueOrDefault(StackLabels.Mark), file.Content)
-                )
-            );
+    internal DeployedFile? FindSame(StackFile file)
+    {
+        var mark = new ContentMark(file.Content!);
+        return VersionsOf(file).Where(BelongsToStack).OrderByDescending(one => NumberOf(file, one)).FirstOrDefault(IsSame);
+
+        bool IsSame(DeployedFile one) =>
+            one.Content?.AsSpan().SequenceEqual(file.Content) ?? mark.Matches(one.Labels.GetValueOrDefault(StackLabels.Mark));
+    }
 
     /// <summary>Returns the name for new content.</summary>
     /// <exception cref="ComposeException">The name is too long, or used by an object outside the stack.</exception>
