@@ -1,6 +1,6 @@
 namespace Swarm.Benchmarks.Waits;
 
-/// <param name="Script">Its $0 is the client, $1 has the flags that publish a port, and `web` stands for the image with its command.</param>
+/// <param name="Script">Its $0 is the client, $1 the flag that publishes a port, and `web` an image with its command.</param>
 internal sealed record Command(string Name, string Script)
 {
     /// <summary>Whether docker's client lacks it.</summary>

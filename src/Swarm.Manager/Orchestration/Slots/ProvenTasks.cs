@@ -3,7 +3,7 @@ using Swarm.Store;
 
 namespace Swarm.Manager.Orchestration.Slots;
 
-/// <summary>Keeps a service's last proven task until a replacement has lasted. A task that has just started may be about to crash.</summary>
+/// <summary>Keeps a service's last proven task until a replacement has lasted. One that has just started may soon crash.</summary>
 internal sealed class ProvenTasks(StoreView view, Service service, DateTimeOffset now)
 {
     private readonly UpdateTerms _terms = new(service);
@@ -23,7 +23,7 @@ internal sealed class ProvenTasks(StoreView view, Service service, DateTimeOffse
         return others.Any(IsProven) ? TimeSpan.Zero : others.Min(TimeSpan? (other) => ProvenAt(other) - now);
     }
 
-    /// <summary>The record's own time would not do, because a rebalance or a new revision number rewrites tasks that keep running.</summary>
+    /// <summary>The record's own time would not do, because a rebalance or a new revision number rewrites running tasks.</summary>
     private DateTimeOffset ProvenAt(SwarmTask serving) =>
         (serving.Status.ReportedAt ?? serving.Meta.UpdatedAt) - serving.Uptime + _terms.ProofTimeOf(serving);
 }
