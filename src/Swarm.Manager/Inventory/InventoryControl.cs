@@ -92,6 +92,11 @@ public sealed class InventoryControl(IObjectStore store)
         var host = seen.Node(node);
         if (!meant[0].Name.Contains("{{", StringComparison.Ordinal) && await has(host, meant[0]) is var isFound and not true)
         {
+            if (isFound == false)
+            {
+                await UpdateAsync(view => WithEmptyNode(view, reference, host), cancellation);
+            }
+
             var obstacle = isFound is null ? "does not respond" : $"has no files in {meant[0].Name}";
             throw new ControlException(409, $"node {node} {obstacle}: put the files there first, or start without them with --empty");
         }
@@ -107,6 +112,14 @@ public sealed class InventoryControl(IObjectStore store)
             },
             cancellation
         );
+    }
+
+    /// <summary>The operator will copy files to the node, and the leader's own search must not take the first ones for all.</summary>
+    private static Cluster? WithEmptyNode(StoreView view, string reference, Node host)
+    {
+        var sought = Meant(view, reference).FindAll(data => data.NodeId.Length == 0 && data.Hostname == host.Description.Hostname);
+        var all = view.Cluster!.AwaitedData.Select(data => sought.Contains(data) ? data with { EmptyNodeId = host.Id } : data);
+        return sought.Count == 0 ? null : view.Cluster with { AwaitedData = [.. all] };
     }
 
     /// <summary>Also forgets the backups of data that has left the inventory.</summary>

@@ -1,0 +1,40 @@
+using Swarm.Manager.Control.Requests;
+using Swarm.Manager.Inventory;
+using Swarm.Model;
+using Swarm.Store;
+
+namespace Swarm.Manager.Tests.Operations;
+
+public sealed class AwaitedDataTests
+{
+    [Theory]
+    [InlineData("w1", false, "w1")]
+    [InlineData("w1", null, "")]
+    [InlineData("w2", false, "")]
+    public async Task Node_that_an_operator_has_found_empty_is_not_searched_later(string node, bool? hasFiles, string skipped)
+    {
+        var store = new MemoryStore(TimeProvider.System);
+        var awaited = new AwaitedData
+        {
+            Service = "web",
+            Source = "/srv",
+            Name = "/srv",
+            Hostname = "w1",
+        };
+        store.Commit(
+            new StoreTransaction().Create(new Cluster { Id = "c", AwaitedData = [awaited] }).Create(NodeOf("w1")).Create(NodeOf("w2"))
+        );
+
+        var locating = new InventoryControl(store).LocateAsync("/srv", node, (_, _) => Task.FromResult(hasFiles), default);
+
+        Assert.Contains("put the files there first", (await Assert.ThrowsAsync<ControlException>(() => locating)).Message);
+        Assert.Equal(skipped, Assert.Single(store.View.Cluster!.AwaitedData).EmptyNodeId);
+
+        static Node NodeOf(string name) =>
+            new()
+            {
+                Id = name,
+                Description = new() { Hostname = name },
+            };
+    }
+}
