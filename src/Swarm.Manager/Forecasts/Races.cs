@@ -26,6 +26,7 @@ internal sealed class Races(StoreView before, StoreView requested)
         var wave = FirstWave();
         var later = _acts[wave.Count..];
         var racing = RacingIn(later);
+        racing.UnionWith(SharersOfNewVolumes(after));
         var settled = wave.Where(act => act.Kind is ActKind.Chooses or ActKind.Returns).Select(act => act.Task);
 
         var tasksRace = later.Exists(act => act.ReadsRoom && racing.Contains(act.Task.ServiceId));
@@ -58,6 +59,15 @@ internal sealed class Races(StoreView before, StoreView requested)
         var users = VolumeGroup.All(map).Where(new MovePlan(map, view.Now).IsMisplaced).SelectMany(group => group.Users);
         return [.. users.Where(user => KeptPlaces.NeedsRoom(KeptPlaces.WithPorts(view, user))).Select(user => user.ServiceId)];
     }
+
+    /// <summary>The service that is placed first chooses the node of such a volume, and the others follow it.</summary>
+    private IEnumerable<string> SharersOfNewVolumes(StoreView after) =>
+        from volume in after.Volumes
+        where before.Volumes.Find(volume.Id) is not { NodeId.Length: > 0 }
+        let services = volume.Users.Select(user => after.Services.FindByName(user.ServiceName)?.Id).OfType<string>().ToHashSet()
+        where services.Count > 1
+        from id in services
+        select id;
 
     private bool TakesFreedRoom(Act act)
     {

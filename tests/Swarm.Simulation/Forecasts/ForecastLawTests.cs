@@ -34,9 +34,10 @@ public sealed class ForecastLawTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>A move of data and an update each stopped one of two replicas, and the first was back in time.</summary>
-    [Fact]
-    public void A_previously_failing_seed_succeeds() => Simulate(4205, trace: null);
+    [Theory]
+    [InlineData(2581)] // Two new services shared a volume, and the other one chose its node.
+    [InlineData(4205)] // A move of data and an update each stopped one of two replicas, and the first was back in time.
+    public void A_previously_failing_seed_succeeds(int seed) => Simulate(seed, trace: null);
 
     private List<string> Simulate(int seed, Action<string>? trace)
     {
