@@ -7,7 +7,7 @@ namespace Swarm.Manager.Forecasts;
 /// <summary>Answers dry runs. It makes the request on a copy of the state, lets the real loops carry it out, and compares.</summary>
 public static class Forecaster
 {
-    /// <summary>The records that the loops may read in one dry run, unless the cluster is very large. That takes under a second.</summary>
+    /// <summary>The records that the loops may read in one dry run, unless the cluster is very large. That takes about a second.</summary>
     internal const long MaxWork = 400_000;
 
     /// <param name="change">

@@ -17,7 +17,7 @@ internal static class SlotRules
         var ordered = slots
             .Where(MayNeedWork)
             .OrderBy(state => pass.RankOf(state.Slot))
-            .ThenBy(state => state.Slot.Holder is { } holder && pass.Proven.IsProven(holder));
+            .ThenBy(state => state.Slot.Holder is { } holder && pass.Proven.HasLasted(holder));
         foreach (var state in ordered.TakeWhile(_ => !pass.Batch.Overflowed))
         {
             if (state.Slot.Holder is { } holder && !state.Slot.Live.Any(pass.IsTouched))

@@ -8,19 +8,20 @@ internal sealed class ProvenTasks(StoreView view, Service service, DateTimeOffse
 {
     private readonly UpdateTerms _terms = new(service);
 
-    internal bool IsProven(SwarmTask task) => ServingTasks.Serves(view, task) && ProvenAt(task) <= now;
+    /// <summary>It does not ask whether the task's node is alive.</summary>
+    internal bool HasLasted(SwarmTask task) => task.Status.IsUp && ProvenAt(task) <= now;
 
     /// <summary>Returns the time until another task is proven too, or <c>null</c> if this one is not, or if no other serves.</summary>
     /// <param name="isLeaving">Says which of the other tasks that serve are about to stop too.</param>
     internal TimeSpan? TimeToKeep(SwarmTask task, Func<SwarmTask, bool> isLeaving)
     {
-        var others = ServingTasks.OthersOf(view, task, isLeaving);
-        if (!IsProven(task))
+        if (!HasLasted(task) || !ServingTasks.Serves(view, task))
         {
             return null;
         }
 
-        return others.Any(IsProven) ? TimeSpan.Zero : others.Min(TimeSpan? (other) => ProvenAt(other) - now);
+        var others = ServingTasks.OthersOf(view, task, isLeaving);
+        return others.Any(HasLasted) ? TimeSpan.Zero : others.Min(TimeSpan? (other) => ProvenAt(other) - now);
     }
 
     /// <summary>The record's own time would not do, because a rebalance or a new revision number rewrites running tasks.</summary>

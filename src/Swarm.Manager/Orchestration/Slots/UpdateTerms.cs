@@ -12,6 +12,7 @@ public sealed class UpdateTerms(Service service)
     public static readonly UpdateConfig Default = new() { Parallelism = 1 };
 
     private readonly HashSet<string> _failed = [.. service.Update?.FailedSlots ?? []];
+    private readonly bool _isStable = service.History.IsStable;
 
     internal bool IsActive => service.Update?.Phase is UpdatePhase.Running or UpdatePhase.Holding;
 
@@ -40,7 +41,7 @@ public sealed class UpdateTerms(Service service)
     internal TimeSpan ShortWatch => Config.Monitor < DefaultMonitor ? Config.Monitor : DefaultMonitor;
 
     /// <summary>Whether the revision needs no further watch.</summary>
-    private bool IsProven => service.History.IsStable && !(IsRollingBack && (HasRollbackTerms || UndoesRestart));
+    private bool IsProven => _isStable && !(IsRollingBack && (HasRollbackTerms || UndoesRestart));
 
     /// <summary>They have a monitor period, which would mean nothing if no rollback were watched.</summary>
     private bool HasRollbackTerms => service.Spec.Rollback is not null;
