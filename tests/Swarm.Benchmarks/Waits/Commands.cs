@@ -50,7 +50,7 @@ internal static class Commands
         new("`info`", "$0 info"),
         new("`volume ls`", "$0 volume ls"),
         new("`node promote`", "$0 node promote w2"),
-        new("`node demote`", "$0 node demote w2"),
+        new("`node demote`", "$0 node demote w2") { Before = Until("$0 node inspect w2 | grep '\"reachable'") },
         Ours("`service history`", "$0 service history web"),
         Ours("`service why`", "$0 service why web"),
         Ours("`service run`", "$0 service run web true"),
@@ -76,12 +76,14 @@ internal static class Commands
         Ours("`stack rollback`", "$0 stack rollback shop"),
         Ours("`backup`", "$0 backup ./state.backup"),
         Ours("`backup --all`", "$0 backup --all ./sets/"),
-        new("`stack rm`", "$0 stack rm --detach=false shop"),
+        new("`stack rm`", "$0 stack rm shop"),
         new("`system prune`", "$0 system prune --force"),
     ];
 
     /// <summary>The paths of the page's views.</summary>
     public static readonly IReadOnlyList<string> Views = ["", "nodes", "services", "services/web", "volumes", "data", "sites", "reports"];
+
+    private static string Until(string holds) => $"for _ in {{1..300}}; do {holds} && break; sleep 0.1; done";
 
     private static Command Ours(string name, string script) => new(name, script) { IsOurs = true };
 }
