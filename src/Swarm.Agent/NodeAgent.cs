@@ -55,14 +55,8 @@ public sealed partial class NodeAgent(
     /// <summary>Reports the node's certificate to the managers; <c>null</c> if it is not reported.</summary>
     public AgentTls? Tls { get; init; }
 
-    /// <summary>
-    /// Returns the address that receives the data traffic of overlay networks. Called at every registration; empty to
-    /// use the RPC address.
-    /// </summary>
-    public Func<string> DataPathAddress { get; init; } = () => "";
-
-    /// <summary>Completes the executor's description of the node. Called at every registration.</summary>
-    public Func<NodeDescription, NodeDescription> Describe { get; init; } = description => description;
+    /// <summary>Adds what the agent does not know of the node's network. Called at every registration.</summary>
+    public Func<SessionRequest, SessionRequest> Describe { get; init; } = request => request;
 
     /// <summary>The node's HTTP proxy; <c>null</c> if it has none.</summary>
     public INodeProxy? Proxy { get; init; }
@@ -237,14 +231,13 @@ public sealed partial class NodeAgent(
 
         // Create this before collecting the state to report, so that later changes restart the session.
         var restart = _restart = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var description = Describe(await executor.DescribeAsync(daemonStopping));
+        var description = await executor.DescribeAsync(daemonStopping);
         var tls = Tls?.Current;
         var containers = await executor.ListAsync(daemonStopping);
         var request = new SessionRequest
         {
             Description = tls?.In(description) ?? description,
             Address = address(),
-            DataPathAddress = DataPathAddress(),
             HasNetworks = true,
             IsShuttingDown = _isShuttingDown,
             Attachments = networks.Attachments,
@@ -256,6 +249,7 @@ public sealed partial class NodeAgent(
                 .. containers.Where(found => found.Running).Select(found => found.Container?.ContainerId).OfType<string>(),
             ],
         };
+        request = Describe(request);
         _networks.BeginSession();
         Task heartbeats = Task.CompletedTask;
         Task reports = Task.CompletedTask;

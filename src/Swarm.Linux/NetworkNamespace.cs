@@ -13,6 +13,8 @@ namespace Swarm.Linux;
 /// </summary>
 public sealed partial class NetworkNamespace : IDisposable
 {
+    private const string ThreadLink = "/proc/thread-self/ns/net";
+
     private NetworkNamespace(SafeFileHandle handle, string path)
     {
         Handle = handle;
@@ -27,8 +29,13 @@ public sealed partial class NetworkNamespace : IDisposable
     /// <summary>The file through which the namespace was opened.</summary>
     public string Path { get; }
 
+    /// <summary>The kernel's name for a namespace from <see cref="Current"/>, such as <c>net:[4026531840]</c>.</summary>
+    private string? Name { get; init; }
+
+    private static string? ThreadName => new FileInfo(ThreadLink).LinkTarget;
+
     /// <summary>Returns the namespace of this process.</summary>
-    public static NetworkNamespace Current() => new(Native.OpenNamespace("/proc/thread-self/ns/net"), "/proc/self/ns/net");
+    public static NetworkNamespace Current() => new(Native.OpenNamespace(ThreadLink), "/proc/self/ns/net") { Name = ThreadName };
 
     /// <summary>Opens the namespace bound to a file.</summary>
     /// <exception cref="IOException">No namespace is bound to <paramref name="path"/>.</exception>
@@ -140,14 +147,19 @@ public sealed partial class NetworkNamespace : IDisposable
     /// <summary>
     /// Runs an action in the namespace on a dedicated thread and waits for it. Sockets and /proc/sys/net files that it
     /// opens belong to the namespace and can be used elsewhere afterwards. Code after an <c>await</c> does not run in
-    /// the namespace.
+    /// the namespace. A thread that is already in the process's own namespace runs the action itself.
     /// </summary>
-    public T Run<T>(Func<T> action) =>
-        OnOwnThread(() =>
-        {
-            Native.Enter(Handle);
-            return action();
-        });
+    public T Run<T>(Func<T> action)
+    {
+        var isInside = Name is not null && Name == ThreadName;
+        return isInside
+            ? action()
+            : OnOwnThread(() =>
+            {
+                Native.Enter(Handle);
+                return action();
+            });
+    }
 
     /// <inheritdoc cref="Run{T}"/>
     public void Run(Action action) =>

@@ -10,9 +10,13 @@ public static class Polls
     /// Waits until the monotonic clock shows the next multiple of the interval. So all such loops wake together, and waking is most of what
     /// they cost.
     /// </summary>
-    public static Task NextPollAsync(this TimeProvider time, TimeSpan interval, CancellationToken cancellation)
+    public static Task NextPollAsync(this TimeProvider time, TimeSpan interval, CancellationToken cancellation) =>
+        Task.Delay(time.UntilNextPoll(interval), time, cancellation);
+
+    /// <summary>Returns the wait of <see cref="NextPollAsync"/>, for the first call of a periodic timer.</summary>
+    public static TimeSpan UntilNextPoll(this TimeProvider time, TimeSpan interval)
     {
         var wait = interval - TimeSpan.FromTicks(time.GetElapsedTime(startingTimestamp: 0).Ticks % interval.Ticks);
-        return Task.Delay(wait < MinWait ? wait + interval : wait, time, cancellation);
+        return wait < MinWait ? wait + interval : wait;
     }
 }

@@ -40,4 +40,6 @@ public sealed class RpcFault(RpcStatus status, string message, string? leaderAdd
     /// from a trailer of its own.
     /// </summary>
     public bool IsCallerRemoved { get; init; }
+
+    internal static RpcFault NoManager() => new(RpcStatus.Unavailable, "this node is not a swarm manager, or is still starting");
 }

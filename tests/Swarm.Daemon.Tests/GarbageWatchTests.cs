@@ -33,6 +33,10 @@ public sealed class GarbageWatchTests
         Assert.Equal([10, 18, 26], Trims(30, sample => sample * MiB / 4));
 
     [Fact]
+    public void The_checks_of_an_idle_daemon_never_add_up_to_a_burst() =>
+        Assert.Equal([10], Trims(1000, sample => sample * (GarbageWatch.Trickle - 1)));
+
+    [Fact]
     public void Garbage_of_a_burst_is_collected_under_steady_load()
     {
         var watch = new GarbageWatch(0, 48 * MiB);

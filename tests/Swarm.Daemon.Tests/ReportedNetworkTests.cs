@@ -22,7 +22,11 @@ public sealed class ReportedNetworkTests
         _kernel = record =>
         {
             _kernel = again => new(again, [], [], Mtu: 0, "");
-            var registering = new Thread(() => registered = (_network.Describe(new()).Mtu, _network.DataPathAddress));
+            var registering = new Thread(() =>
+            {
+                var request = _network.Describe(new());
+                registered = (request.Description.Mtu, request.DataPathAddress);
+            });
             registering.Start();
             Assert.True(registering.Join(TimeSpan.FromSeconds(30)));
             return new(record, [Lan], [Lan], 9000, "10.0.0.1");
@@ -31,7 +35,7 @@ public sealed class ReportedNetworkTests
         Assert.True(_network.Refresh());
 
         Assert.Equal((1500, "10.0.0.1"), registered);
-        Assert.Equal(9000, _network.Describe(new()).Mtu);
+        Assert.Equal(9000, _network.Describe(new()).Description.Mtu);
     }
 
     [Fact]
@@ -41,7 +45,7 @@ public sealed class ReportedNetworkTests
         _kernel = record => new(record, [Gateway, Lan], [Lan], 1500, "10.0.0.1");
 
         Assert.False(_network.Refresh());
-        Assert.Equal([Gateway, Lan], _network.Describe(new()).Subnets);
+        Assert.Equal([Gateway, Lan], _network.Describe(new()).Description.Subnets);
     }
 
     [Fact]
@@ -51,8 +55,7 @@ public sealed class ReportedNetworkTests
         _kernel = record => new(record, [Lan], [Lan], 1500, "10.0.0.2");
 
         Assert.True(_network.Refresh());
-        _network.Describe(new());
-        Assert.Equal("10.0.0.2", _network.DataPathAddress);
+        Assert.Equal("10.0.0.2", _network.Describe(new()).DataPathAddress);
     }
 
     [Fact]
@@ -62,6 +65,6 @@ public sealed class ReportedNetworkTests
         _record = _record with { AdvertiseAddress = "10.0.1.1:2377" };
         _kernel = record => new(record, [Lan], [Lan], 1400, "");
 
-        Assert.Equal(1400, _network.Describe(new()).Mtu);
+        Assert.Equal(1400, _network.Describe(new()).Description.Mtu);
     }
 }

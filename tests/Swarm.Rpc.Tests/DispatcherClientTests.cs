@@ -130,6 +130,79 @@ public sealed class DispatcherClientTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Connection_to_a_manager_lasts_as_long_as_it_has_a_call()
+    {
+        var (leader, address) = await ManagerAsync("leader");
+        leader.FirstMessage = new SessionMessage { SessionId = "s" };
+        await using var cable = new FreezableProxy(address);
+        var time = new FakeTimeProvider(TimeProvider.System.GetUtcNow().AddMinutes(1));
+        using var channels = new RpcChannels(_cluster.Node("w1", NodeRole.Worker), time);
+        var client = new DispatcherClient(channels, _cluster.Book(("leader", cable.Address)), new Random(1), time);
+        await using (var session = client.SessionAsync(new SessionRequest(), _cluster.Token).GetAsyncEnumerator())
+        {
+            Assert.True(await session.MoveNextAsync());
+            time.Advance(RpcChannels.SweepInterval);
+            await client.HeartbeatAsync(new HeartbeatRequest(), _cluster.Token);
+            Assert.Equal(1, cable.Connections);
+        }
+
+        time.Advance(RpcChannels.SweepInterval);
+        await OpenSessionAsync(client);
+        Assert.Equal(2, cable.Connections);
+    }
+
+    [Fact]
+    public async Task Own_manager_is_called_without_a_connection()
+    {
+        var own = new RecordingServices { FirstMessage = new SessionMessage { SessionId = "s" } };
+        var client = ClientOfManager(own);
+        await using var session = client.SessionAsync(new SessionRequest(), _cluster.Token).GetAsyncEnumerator();
+        Assert.True(await session.MoveNextAsync());
+        await client.HeartbeatAsync(new HeartbeatRequest(), _cluster.Token);
+        Assert.Equal([("Session", "own"), ("Heartbeat", "own")], own.Calls);
+    }
+
+    [Fact]
+    public async Task Own_manager_that_follows_leads_to_the_leader()
+    {
+        var (leader, address) = await ManagerAsync("leader");
+        leader.FirstMessage = new SessionMessage { SessionId = "s" };
+        var own = new RecordingServices { Refusal = new RpcFault(RpcStatus.NotLeader, "not the leader", address) };
+        Assert.Equal("s", await OpenSessionAsync(ClientOfManager(own)));
+    }
+
+    [Fact]
+    public async Task Only_the_opening_of_a_session_with_the_own_manager_has_a_time_limit()
+    {
+        var (own, time) = (new RecordingServices(), new FakeTimeProvider(TimeProvider.System.GetUtcNow()));
+        var manager = new OwnManager(_cluster.Node("own", NodeRole.Manager), DeadAddress(), () => own);
+        var dispatcher = new OwnDispatcher(manager, DispatcherClient.FirstTimeout, time);
+        await using var silent = dispatcher.SessionAsync(new SessionRequest(), _cluster.Token).GetAsyncEnumerator();
+        var opening = silent.MoveNextAsync().AsTask();
+        time.Advance(DispatcherClient.FirstTimeout);
+        Assert.Equal(RpcStatus.Unavailable, (await Assert.ThrowsAsync<RpcFault>(() => opening)).Status);
+
+        own.FirstMessage = new SessionMessage();
+        await using var open = dispatcher.SessionAsync(new SessionRequest(), _cluster.Token).GetAsyncEnumerator();
+        Assert.True(await open.MoveNextAsync());
+        time.Advance(DispatcherClient.FirstTimeout);
+        own.Messages.Writer.TryWrite(new SessionMessage());
+        Assert.True(await open.MoveNextAsync());
+    }
+
+    [Fact]
+    public async Task Own_manager_refuses_heartbeats_once_the_certificate_has_expired()
+    {
+        var (node, time) = (_cluster.Node("own", NodeRole.Manager), new FakeTimeProvider(TimeProvider.System.GetUtcNow()));
+        var manager = new OwnManager(node, DeadAddress(), () => new RecordingServices());
+        var dispatcher = new OwnDispatcher(manager, DispatcherClient.FirstTimeout, time);
+        await dispatcher.HeartbeatAsync(new HeartbeatRequest(), _cluster.Token);
+        time.SetUtcNow(node.Current.NotAfter);
+        var fault = await Assert.ThrowsAsync<RpcFault>(() => dispatcher.HeartbeatAsync(new HeartbeatRequest(), _cluster.Token));
+        Assert.Equal(RpcStatus.Unauthenticated, fault.Status);
+    }
+
+    [Fact]
     public async Task Heartbeat_without_a_session_fails()
     {
         var fault = await Assert.ThrowsAsync<RpcFault>(() =>
@@ -212,6 +285,16 @@ public sealed class DispatcherClientTests : IAsyncLifetime
 
     private DispatcherClient Client(PeerAddressBook book, int seed = 1) =>
         new(_cluster.Channels(_cluster.Node("w1", NodeRole.Worker)), book, new Random(seed), TimeProvider.System);
+
+    /// <summary>Nothing listens at the address of this manager, which is the only one that it knows.</summary>
+    private DispatcherClient ClientOfManager(RecordingServices services)
+    {
+        var (node, address) = (_cluster.Node("own", NodeRole.Manager), DeadAddress());
+        return new(_cluster.Channels(node), _cluster.Book(("own", address)), new Random(1), TimeProvider.System)
+        {
+            Own = () => new OwnManager(node, address, () => services),
+        };
+    }
 
     /// <summary>Opens a session and returns its id.</summary>
     private async Task<string> OpenSessionAsync(DispatcherClient client)

@@ -23,6 +23,8 @@ internal sealed class FreezableProxy : IAsyncDisposable
 
     internal string Address => _listener.LocalEndpoint.ToString()!;
 
+    internal int Connections => _clients.Count / 2;
+
     internal void Freeze() => _frozen.TrySetResult();
 
     /// <summary>Lets new connections pass. The earlier ones stay frozen.</summary>

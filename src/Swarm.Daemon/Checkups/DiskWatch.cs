@@ -61,7 +61,7 @@ internal sealed class DiskWatch(Func<Disk> measure, Action write, ConditionBoard
             board.Replace(Condition.StorageTopic, condition is null ? [] : [condition]);
             pause = _slowWrites switch
             {
-                0 => Interval,
+                0 => time.UntilNextPoll(Interval),
                 < SlowWrites => SuspiciousInterval,
                 _ => SlowInterval, // leaves a slow disk's time to others
             };

@@ -23,6 +23,12 @@ internal sealed class GarbageWatch(long allocated, long held)
     private const long Burst = 2 << 20,
         Calm = 1 << 20;
 
+    /// <summary>
+    /// An idle daemon's own checks allocate less between two samples. That never adds up to a burst, because the collections of the
+    /// youngest generation remove it for much less.
+    /// </summary>
+    internal const long Trickle = 256 << 10;
+
     /// <summary>Number of samples after which garbage is collected although steady work continues.</summary>
     internal const int SteadySamples = 4;
 
@@ -45,7 +51,9 @@ internal sealed class GarbageWatch(long allocated, long held)
     /// <summary>Takes a sample and returns whether to collect now.</summary>
     public bool ShouldCollect(long allocated, long held)
     {
-        var isCalm = allocated - _lastAllocated <= Calm;
+        var recent = allocated - _lastAllocated;
+        _allocatedAtTrim += recent < Trickle ? recent : 0;
+        var isCalm = recent <= Calm;
         _calmSamples = isCalm ? _calmSamples + 1 : 0;
         IsIdle = isCalm && allocated - _allocatedAtTrim >= Burst && (_calmSamples >= CalmSamples || IsLarge(held, _needed));
         (_needed, _retained) = (Math.Min(_needed, held), Math.Min(_retained, held));

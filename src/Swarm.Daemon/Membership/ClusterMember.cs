@@ -233,6 +233,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
 
         var client = new DispatcherClient(_channels, Managers, _parts.Random, _parts.Time)
         {
+            Own = () => new OwnManager(_parts.Credentials, _address.Current, () => _server.Services.Dispatcher),
             BeforeAsking = _role.FinishYieldingAsync,
             BeforeFollowing = (first, token) => _role.YieldToRecoveryAsync(first.Recoveries, first.Managers, token),
         };
@@ -259,7 +260,6 @@ internal sealed partial class ClusterMember : IAsyncDisposable
             Conditions = _parts.Tasks.Conditions,
             Describe = network.Describe,
             Proxy = _parts.Tasks.Sites is { } host ? StartProxy(host) : null,
-            DataPathAddress = () => network.DataPathAddress,
         };
         _agent.ClusterUpdated += Apply;
         _agent.SessionFailed += _renewal.CheckClock;

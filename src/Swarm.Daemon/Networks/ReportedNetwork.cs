@@ -2,6 +2,7 @@ using Swarm.Daemon.State;
 using Swarm.Model;
 using Swarm.Networking.Firewalls;
 using Swarm.Networking.Netlink;
+using Swarm.Rpc.Dispatch;
 
 namespace Swarm.Daemon.Networks;
 
@@ -20,22 +21,23 @@ internal sealed class ReportedNetwork(
 
     private readonly Lock _lock = new();
     private MachineNetwork? _latest;
-    private volatile MachineNetwork? _reported;
-
-    /// <summary>The address that belongs to the last description.</summary>
-    internal string DataPathAddress => _reported?.DataPathAddress ?? "";
+    private MachineNetwork? _reported;
 
     /// <summary>
-    /// Adds them to the description that opens a session. It waits for the kernel only at first and for a new address, because a node that
+    /// Adds them to the request that opens a session. It waits for the kernel only at first and for a new address, because a node that
     /// registers late counts as down.
     /// </summary>
-    internal NodeDescription Describe(NodeDescription description)
+    internal SessionRequest Describe(SessionRequest request)
     {
         lock (_lock)
         {
             var current = record();
             var network = _reported = _latest = _latest?.Record == current ? _latest : survey(current);
-            return description with { Subnets = network.Subnets, Mtu = network.Mtu, Firewall = firewalls?.Incoming };
+            return request with
+            {
+                Description = request.Description with { Subnets = network.Subnets, Mtu = network.Mtu, Firewall = firewalls?.Incoming },
+                DataPathAddress = network.DataPathAddress,
+            };
         }
     }
 

@@ -128,11 +128,13 @@ internal sealed partial class ControlLoopRunner(IObjectStore store, LoopSupervis
         }
         else if (wait > TimeSpan.Zero)
         {
+            // A timer counts whole milliseconds. If it rounded down, the loop would spin through the rest.
+            var rounded = TimeSpan.FromMilliseconds(Math.Ceiling(wait.Value.TotalMilliseconds));
             var due = new TaskCompletionSource();
             using var timer = time.CreateTimer(
                 _ => due.TrySetResult(),
                 null,
-                wait.Value < MaxWait ? wait.Value : MaxWait,
+                rounded < MaxWait ? rounded : MaxWait,
                 Timeout.InfiniteTimeSpan
             );
             await Task.WhenAny(arrival, due.Task);

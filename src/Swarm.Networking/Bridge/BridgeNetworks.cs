@@ -74,7 +74,7 @@ public sealed class BridgeNetworks : IAsyncDisposable
         {
             await networks._loop.RunAsync(() => networks._stack.RestoreAsync(cancellation), cancellation);
             networks._monitor = new NetlinkMonitor(host, networks.RequestRepair);
-            networks._checks = time.CreateTimer(_ => networks.RequestCheck(), null, CheckInterval, CheckInterval);
+            networks._checks = time.CreateTimer(_ => networks.RequestCheck(), null, time.UntilNextPoll(CheckInterval), CheckInterval);
             return networks;
         }
         catch

@@ -20,7 +20,7 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
 
     private readonly ManagerCalls _calls = new(managers, random, time);
     private readonly ManagerCalls _sessions = new(managers, random, time, includeUnconfirmed: true);
-    private volatile string? _session;
+    private volatile IDispatcherClient? _session;
 
     /// <summary>Whether the connections to the managers are still those from the time of the last session.</summary>
     private volatile bool _hasOldConnections;
@@ -31,6 +31,9 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
     /// <summary>Gets the first message of a session before this node follows its sender. A failure ends the session.</summary>
     public Func<SessionMessage, CancellationToken, Task> BeforeFollowing { get; init; } = static (_, _) => Task.CompletedTask;
 
+    /// <summary>Describes this node, which is asked without a connection.</summary>
+    public Func<OwnManager?> Own { get; init; } = static () => null;
+
     /// <exception cref="RpcFault">
     /// No manager accepted the session (<see cref="RpcStatus.Unavailable"/>), or it was rejected or interrupted.
     /// </exception>
@@ -39,8 +42,8 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        var (address, messages) = await FindLeaderAsync(request, cancellation);
-        (_session, _hasOldConnections) = (address, true);
+        var (leader, messages) = await FindLeaderAsync(request, cancellation);
+        (_session, _hasOldConnections) = (leader, true);
         try
         {
             do
@@ -51,19 +54,19 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
         }
         finally
         {
-            Interlocked.CompareExchange(ref _session, null, address);
+            Interlocked.CompareExchange(ref _session, null, leader);
             await messages.DisposeAsync();
         }
     }
 
     public Task<HeartbeatResponse> HeartbeatAsync(HeartbeatRequest request, CancellationToken cancellation) =>
-        channels.CallAsync(SessionAddress(), RpcMethods.Heartbeat, request, RpcLimits.CallTimeout, cancellation);
+        Leader().HeartbeatAsync(request, cancellation);
 
     public Task UpdateTaskStatusAsync(UpdateTaskStatusRequest request, CancellationToken cancellation) =>
-        channels.CallAsync(SessionAddress(), RpcMethods.UpdateTaskStatus, request, RpcLimits.CommitTimeout, cancellation);
+        Leader().UpdateTaskStatusAsync(request, cancellation);
 
     public Task AcknowledgeNetworksAsync(AcknowledgeNetworksRequest request, CancellationToken cancellation) =>
-        channels.CallAsync(SessionAddress(), RpcMethods.AcknowledgeNetworks, request, RpcLimits.CallTimeout, cancellation);
+        Leader().AcknowledgeNetworksAsync(request, cancellation);
 
     /// <inheritdoc cref="IDispatcher.FindNetworkAsync"/>
     public Task<FindNetworkResponse> FindNetworkAsync(FindNetworkRequest request, CancellationToken cancellation) =>
@@ -86,7 +89,7 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
             cancellation
         );
 
-    private async Task<(string Address, IAsyncEnumerator<SessionMessage> Messages)> FindLeaderAsync(
+    private async Task<(IDispatcherClient Leader, IAsyncEnumerator<SessionMessage> Messages)> FindLeaderAsync(
         SessionRequest request,
         CancellationToken cancellation
     )
@@ -104,23 +107,16 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
         }
     }
 
-    private async Task<(string Address, IAsyncEnumerator<SessionMessage> Messages)> OpenAsync(
+    private async Task<(IDispatcherClient Leader, IAsyncEnumerator<SessionMessage> Messages)> OpenAsync(
         string address,
         int round,
         SessionRequest request,
         CancellationToken cancellation
     )
     {
-        var timeout = FirstTimeout * (1 << (round - 1));
-        var messages = channels
-            .StreamAsync(
-                address,
-                RpcMethods.Session,
-                request,
-                timeout < RpcLimits.CallTimeout ? timeout : RpcLimits.CallTimeout,
-                cancellation
-            )
-            .GetAsyncEnumerator(cancellation);
+        var doubled = FirstTimeout * (1 << (round - 1));
+        var manager = ManagerAt(address, doubled < RpcLimits.CallTimeout ? doubled : RpcLimits.CallTimeout);
+        var messages = manager.SessionAsync(request, cancellation).GetAsyncEnumerator(cancellation);
         try
         {
             if (!await messages.MoveNextAsync())
@@ -134,7 +130,7 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
                 throw new RpcFault(RpcStatus.Unavailable, $"{address} leads the swarm in its state before a recovery");
             }
 
-            return (address, messages);
+            return (manager, messages);
         }
         catch (Exception error)
         {
@@ -152,5 +148,11 @@ public sealed class DispatcherClient(RpcChannels channels, PeerAddressBook manag
         }
     }
 
-    private string SessionAddress() => _session ?? throw new RpcFault(RpcStatus.SessionInvalid, "this node has no session with a manager");
+    private IDispatcherClient ManagerAt(string address, TimeSpan timeout) =>
+        Own() is { } own && own.Address == address
+            ? new OwnDispatcher(own, timeout, time)
+            : new RemoteDispatcher(channels, address, timeout);
+
+    private IDispatcherClient Leader() =>
+        _session ?? throw new RpcFault(RpcStatus.SessionInvalid, "this node has no session with a manager");
 }

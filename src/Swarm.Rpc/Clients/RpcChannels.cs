@@ -19,7 +19,13 @@ public sealed class RpcChannels : IDisposable
     /// <summary>Maximum number of nodes to which calls about their tasks are in progress.</summary>
     public const int MaxNodes = 4096;
 
+    /// <summary>
+    /// Time between the closings of connections to managers that have no call. Each of them would send pings for ever, and wake both sides.
+    /// </summary>
+    internal static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(30);
+
     private readonly Lock _lock = new();
+    private readonly ITimer _sweeps;
     private readonly NodeCredentials _credentials;
     private readonly TimeProvider _time;
     private readonly Dictionary<(string Address, bool Consensus), PeerChannel> _channels = [];
@@ -32,6 +38,7 @@ public sealed class RpcChannels : IDisposable
         _credentials = credentials;
         _time = time;
         Links = new PeerLinks(address => Hold(address, consensus: true), time);
+        _sweeps = time.CreateTimer(_ => ReleaseManagers(channel => channel.IsIdle), null, SweepInterval, SweepInterval);
         credentials.Replaced += OnReplaced;
     }
 
@@ -49,6 +56,7 @@ public sealed class RpcChannels : IDisposable
     public void Dispose()
     {
         _credentials.Replaced -= OnReplaced;
+        _sweeps.Dispose();
         ReleaseAll();
     }
 
@@ -327,11 +335,13 @@ public sealed class RpcChannels : IDisposable
     public void Reconnect() => ReleaseAll();
 
     /// <summary>Makes new calls to managers use new connections, except for those of the consensus.</summary>
-    internal void ReconnectToManagers()
+    internal void ReconnectToManagers() => ReleaseManagers(_ => true);
+
+    private void ReleaseManagers(Func<PeerChannel, bool> isSelected)
     {
         lock (_lock)
         {
-            foreach (var (key, channel) in _channels.Where(one => !one.Key.Consensus).ToList())
+            foreach (var (key, channel) in _channels.Where(one => !one.Key.Consensus && isSelected(one.Value)).ToList())
             {
                 _channels.Remove(key);
                 channel.Release();

@@ -308,5 +308,5 @@ internal sealed partial class RpcCalls(
         new(RpcStatus.Unavailable, stopping.IsCancellationRequested ? "this node is stopping" : "the call was interrupted, try again");
 
     private static T Available<T>(T? service)
-        where T : class => service ?? throw new RpcFault(RpcStatus.Unavailable, "this node is not a swarm manager, or is still starting");
+        where T : class => service ?? throw RpcFault.NoManager();
 }

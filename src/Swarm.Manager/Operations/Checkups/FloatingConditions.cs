@@ -18,7 +18,7 @@ internal sealed class FloatingConditions(IObjectStore store, FloatingControl con
             IReadOnlyList<FloatingStatus> before = [];
             while (true)
             {
-                await Task.Delay(Interval, time, leading);
+                await time.NextPollAsync(Interval, leading);
                 var now = await control.StatusAsync(store.View, leading);
                 section.Replace(FloatingStatus.Topic, Lasting(before, now));
                 before = now;

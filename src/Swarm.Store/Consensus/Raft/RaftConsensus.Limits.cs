@@ -8,6 +8,9 @@ public sealed partial class RaftConsensus
     /// <summary>Interval between two measurements of the same member.</summary>
     internal static readonly TimeSpan MeasureEvery = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>The only member has just its disk to look at, and wakes with the daemon's other loops.</summary>
+    private static readonly TimeSpan MeasureAloneEvery = TimeSpan.FromSeconds(1);
+
     public TimeSpan RoundTrip => _limits.RoundTrip;
 
     TimeSpan IConsensus.WithElection(TimeSpan near) => near + (IConsensus.ElectionRoundTrips * _limits.ElectionDelay);
@@ -29,7 +32,7 @@ public sealed partial class RaftConsensus
                 _ = peer.MeasureAsync(cancellation);
             }
 
-            await _time.NextPollAsync(MeasureEvery, cancellation);
+            await _time.NextPollAsync(Others.Any() ? MeasureEvery : MeasureAloneEvery, cancellation);
             var sync = Others.Select(peer => peer.SyncTime).Append(_log.Syncs.Usual).Max();
             if (_limits.Update(Others.Select(peer => peer.RoundTrip).DefaultIfEmpty().Max(), _options.Ticks(), sync))
             {

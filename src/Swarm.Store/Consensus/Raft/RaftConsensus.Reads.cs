@@ -15,7 +15,7 @@ public sealed partial class RaftConsensus
         var leadership = _tracker.Current;
         if (leadership.IsLeader)
         {
-            // Without other voters, nobody else can lead or commit, so there is nobody to ask.
+            // The only voter need not confirm its leadership, because no other manager can lead or commit.
             var isCurrent = _log.AppliedIndex == _log.LastIndex && IsOnlyVoter && _log.Leadership?.Term == leadership.Term;
             await (isCurrent ? ValueTask.CompletedTask : LeadBarrierAsync(cancellation));
             return leadership.Term;

@@ -6,7 +6,7 @@ namespace Swarm.Store.Consensus.Raft;
 /// <summary>Measures how long this manager's disk takes to sync. The answers to votes and appends wait for it.</summary>
 internal sealed class SyncTimes(TimeProvider time)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     /// <summary>A probe follows a pause of this many syncs, so that it leaves most of a slow disk's time to others.</summary>
     private const int PauseFactor = 10;
