@@ -7,10 +7,12 @@ namespace Swarm.Store;
 /// The tables and their watchers. Applies transactions in order, each atomically and with the same result on every
 /// replica. The consensus determines the order.
 /// </summary>
-internal sealed class ObjectTables(TimeProvider machineTime)
+/// <param name="pace">Without one, each commit wakes the watchers at once.</param>
+internal sealed class ObjectTables(TimeProvider machineTime, WakePace? pace = null)
 {
     private readonly Lock _watchersLock = new();
     private ImmutableArray<StoreWatch> _watchers = [];
+    private ITimer? _lateWaking;
     private volatile StoreView _view = StoreView.Empty with { Clock = new(machineTime) };
 
     internal StoreView View => _view;
@@ -135,6 +137,36 @@ internal sealed class ObjectTables(TimeProvider machineTime)
                 {
                     watcher.Deliver(commit);
                 }
+            }
+
+            if (commits.Count > 0 && _lateWaking is null)
+            {
+                WakeWatchersIn(pace?.Next() ?? TimeSpan.Zero);
+            }
+        }
+    }
+
+    private void WakeWatchersIn(TimeSpan wait)
+    {
+        if (wait > TimeSpan.Zero)
+        {
+            _lateWaking = machineTime.CreateTimer(_ => WakeWatchers(), null, wait, Timeout.InfiniteTimeSpan);
+        }
+        else
+        {
+            WakeWatchers();
+        }
+    }
+
+    private void WakeWatchers()
+    {
+        lock (_watchersLock)
+        {
+            _lateWaking?.Dispose();
+            _lateWaking = null;
+            foreach (var watcher in _watchers)
+            {
+                watcher.Wake();
             }
         }
     }

@@ -1,5 +1,5 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using System.Threading.Channels;
 using Swarm.Model;
 
 namespace Swarm.Store;
@@ -21,13 +21,14 @@ public sealed record StoreCommit(StoreView View, ImmutableArray<StoreChange> Cha
 /// </summary>
 public sealed class StoreWatch : IDisposable
 {
-    private readonly Channel<StoreCommit> _commits = Channel.CreateBounded<StoreCommit>(
-        new BoundedChannelOptions(Thresholds.Current.WatchQueue) { SingleReader = true }
-    );
+    private readonly ConcurrentQueue<StoreCommit> _commits = new();
+    private readonly WakeUp _arrived = new();
     private readonly Action<StoreWatch> _closed;
 
     /// <summary>Is held while a commit is delivered to the watches, one after the other.</summary>
     private readonly Lock _publishing;
+    private volatile bool _hasLagged;
+    private volatile bool _isDisposed;
 
     internal StoreWatch(StoreView start, Action<StoreWatch> closed, Lock publishing)
     {
@@ -40,7 +41,7 @@ public sealed class StoreWatch : IDisposable
     public StoreView Start { get; }
 
     /// <summary>Whether commits were dropped, and all earlier ones have been read.</summary>
-    internal bool IsAtGap => _commits.Reader.Completion.IsFaulted;
+    internal bool IsAtGap => _hasLagged && _commits.IsEmpty;
 
     /// <summary>Waits for a relevant commit. Also returns if commits were dropped, because one of them may have been relevant.</summary>
     public async Task WaitForAsync(Func<StoreCommit, bool> isRelevant, CancellationToken cancellation)
@@ -57,49 +58,53 @@ public sealed class StoreWatch : IDisposable
         cancellation.ThrowIfCancellationRequested();
     }
 
-    internal StoreCommit? TryRead() => _commits.Reader.TryRead(out var commit) ? commit : null;
+    internal StoreCommit? TryRead() => _commits.TryDequeue(out var commit) ? commit : null;
 
     /// <summary>Waits for a commit or the gap.</summary>
-    /// <exception cref="ChannelClosedException">The watch was disposed.</exception>
+    /// <exception cref="ObjectDisposedException">The watch was disposed.</exception>
     internal async ValueTask WaitAsync(CancellationToken cancellation)
     {
-        try
+        cancellation.ThrowIfCancellationRequested();
+        while (_commits.IsEmpty && !_hasLagged)
         {
-            if (!await _commits.Reader.WaitToReadAsync(cancellation))
-            {
-                throw new ChannelClosedException();
-            }
-        }
-        catch (WatchLaggedException)
-        {
-            // The reader finds it in IsAtGap.
+            // A feed disposes its watch at a gap, which may have come just now.
+            ObjectDisposedException.ThrowIf(_isDisposed && !_hasLagged, this);
+            await _arrived.WaitAndResetAsync(cancellation);
         }
     }
 
     /// <summary>Returns when this watch has every commit that another one has delivered, for a reader that the other has woken.</summary>
     public void AwaitDeliveries() => _publishing.EnterScope().Dispose();
 
+    /// <summary>Makes the commit readable. A reader that waits learns of it by <see cref="Wake"/>.</summary>
     internal void Deliver(StoreCommit commit)
     {
-        if (!_commits.Writer.TryWrite(commit))
+        if (_hasLagged || _commits.Count >= Thresholds.Current.WatchQueue)
         {
             Lag();
         }
+        else
+        {
+            _commits.Enqueue(commit);
+        }
     }
+
+    internal void Wake() => _arrived.Set();
 
     internal void Lag()
     {
-        if (_commits.Writer.TryComplete(new WatchLaggedException()))
+        if (!_hasLagged)
         {
+            _hasLagged = true;
             RareEvent.WatchGap.Count();
+            Wake();
         }
     }
 
     public void Dispose()
     {
-        _commits.Writer.TryComplete();
         _closed(this);
+        _isDisposed = true;
+        Wake();
     }
 }
-
-internal sealed class WatchLaggedException() : Exception("the watch fell behind: start over with a new one");

@@ -5,10 +5,10 @@ namespace Swarm.Manager.Tests;
 internal static class Watches
 {
     /// <summary>Waits for the next commit.</summary>
-    /// <exception cref="WatchLaggedException">Commits were dropped.</exception>
+    /// <exception cref="InvalidOperationException">Commits were dropped.</exception>
     internal static async Task<StoreCommit> NextAsync(this StoreWatch watch, CancellationToken cancellation = default)
     {
         await watch.WaitAsync(cancellation);
-        return watch.TryRead() ?? throw new WatchLaggedException();
+        return watch.TryRead() ?? throw new InvalidOperationException("the watch fell behind");
     }
 }

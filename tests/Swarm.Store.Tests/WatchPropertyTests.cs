@@ -141,7 +141,7 @@ public sealed class WatchPropertyTests
                         {
                             await mirror.WaitAsync(stop);
                         }
-                        catch (Exception e) when (e is WatchLaggedException or OperationCanceledException)
+                        catch (OperationCanceledException)
                         {
                             // The next read starts over, unless the test has ended.
                         }

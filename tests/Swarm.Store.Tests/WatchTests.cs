@@ -104,5 +104,70 @@ public sealed class WatchTests
         Assert.Null(watch.TryRead());
     }
 
+    [Fact]
+    public async Task A_flood_of_commits_is_readable_at_once_and_wakes_a_reader_once_in_an_interval()
+    {
+        var time = new FakeTimeProvider();
+        var tables = new ObjectTables(time, new WakePace(time));
+        using var watch = tables.Watch();
+        for (var i = 0; i < WakePace.Burst; i++)
+        {
+            await WaitForCommitAsync();
+            Assert.NotNull(watch.TryRead());
+        }
+
+        var late = WaitForCommitAsync();
+        Commit();
+        Assert.NotNull(watch.TryRead());
+        Assert.False(late.IsCompleted);
+        time.Advance(WakePace.Interval);
+        await late;
+        Assert.NotNull(watch.TryRead());
+
+        time.Advance(WakePace.Interval);
+        await WaitForCommitAsync();
+
+        Task WaitForCommitAsync()
+        {
+            var waiting = watch.WaitAsync(TestContext.Current.CancellationToken).AsTask();
+            Commit();
+            return waiting.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        }
+
+        void Commit()
+        {
+            var index = tables.View.Index + 1;
+            tables.Apply(index, time.GetUtcNow(), new StoreTransaction().Create(new Node { Id = $"n{index}" }).Changes);
+        }
+    }
+
+    [Fact]
+    public void Commits_at_the_pace_never_wait_and_a_flood_waits_one_interval_at_a_time()
+    {
+        var time = new FakeTimeProvider();
+        var pace = new WakePace(time);
+        for (var i = 0; i < 10 * WakePace.Burst; i++)
+        {
+            Assert.Equal(TimeSpan.Zero, pace.Next());
+            time.Advance(WakePace.Interval);
+        }
+
+        Assert.All(Enumerable.Range(0, WakePace.Burst), _ => Assert.Equal(TimeSpan.Zero, pace.Next()));
+        for (var i = 0; i < 10 * WakePace.Burst; i++)
+        {
+            Assert.Equal(WakePace.Interval, pace.Next());
+            time.Advance(WakePace.Interval);
+        }
+    }
+
+    [Fact]
+    public async Task Disposing_a_watch_ends_the_wait_of_its_reader()
+    {
+        var watch = _store.Watch();
+        var waiting = watch.WaitAsync(TestContext.Current.CancellationToken).AsTask();
+        watch.Dispose();
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting);
+    }
+
     private Task CreateAsync(string id) => _store.CommitAsync(new StoreTransaction().Create(new Node { Id = id }), CancellationToken.None);
 }

@@ -18,7 +18,7 @@ public sealed class StoreState(string nodeId, long firstNumber, TimeProvider tim
     private readonly Lock _resultsLock = new();
     private readonly SortedDictionary<long, CommitResult[]> _results = [];
 
-    internal ObjectTables Tables { get; } = new(time);
+    internal ObjectTables Tables { get; } = new(time, new WakePace(time));
 
     internal OwnTransactions Own { get; } = new(firstNumber);
 

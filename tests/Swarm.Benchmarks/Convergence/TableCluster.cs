@@ -213,7 +213,7 @@ internal sealed class TableCluster : IAsyncDisposable
         while (true)
         {
             await watch.WaitAsync(_end.Token);
-            var commit = watch.TryRead() ?? throw new WatchLaggedException();
+            var commit = watch.TryRead() ?? throw new InvalidOperationException("the watch fell behind");
             builder.Observe(commit);
             var next = builder.Take(commit.View, snapshot);
             if (!ReferenceEquals(next.ByNetwork.GetValueOrDefault(Network), snapshot.ByNetwork.GetValueOrDefault(Network)))
