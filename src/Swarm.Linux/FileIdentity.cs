@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace Swarm.Linux;
 
@@ -29,6 +30,9 @@ public readonly partial record struct FileIdentity(uint DeviceMajor, uint Device
             )
             : null;
     }
+
+    /// <summary>Identifies an open file, also after it was renamed or deleted.</summary>
+    public static FileIdentity? Of(SafeFileHandle file) => Of($"/proc/self/fd/{file.DangerousGetHandle()}");
 
     /// <summary>
     /// Returns the creation time in nanoseconds since 1970, or 0 if the file system does not record it. Programs cannot

@@ -84,6 +84,15 @@ public sealed class AuditTrailTests : IDisposable
     }
 
     [Fact]
+    public void Records_are_readable_after_the_open_file_was_emptied()
+    {
+        Add("before");
+        File.Open(Path.Combine(Files, "cluster.jsonl"), FileMode.Truncate, FileAccess.Write, FileShare.ReadWrite).Dispose();
+        Add("after");
+        Assert.Equal(["after"], Read(new()));
+    }
+
+    [Fact]
     public void Records_that_cannot_be_written_are_reported()
     {
         const string gap = "audit trail 2 records could not be written: see the daemon's log";

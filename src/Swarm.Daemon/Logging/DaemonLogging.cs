@@ -12,6 +12,9 @@ internal static class DaemonLogging
         LoggerFactory.Create(logging =>
         {
             logging.SetMinimumLevel(LogLevel.Trace).AddFilter(levels.Allows);
+
+            // While this category logs anything, ASP.NET Core opens a trace and a scope for each request. Kestrel reports their errors.
+            logging.AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
             ConsoleFormatter formatter = options.JsonLogs ? new JsonLogLines(time) : new TextLogLines(time);
             logging.Services.AddSingleton(formatter);
             logging.AddConsole(console => console.FormatterName = formatter.Name);

@@ -66,15 +66,12 @@ public static class SpecParts
     /// <summary>Returns the parts besides the task's template in which two specs differ.</summary>
     public static IEnumerable<SpecPart> Changed(ServiceSpec before, ServiceSpec after)
     {
-        // The port with which a service becomes a site is also that of its earlier releases.
-        var areSites = before.Annotations.Labels.ContainsKey(SiteLabels.Name) && after.Annotations.Labels.ContainsKey(SiteLabels.Name);
-        var labels = before.Annotations.Labels.Keys.Union(after.Annotations.Labels.Keys).Select(name => Label(name, areSites));
         var ofRollback = (before.Rollback ?? after.Rollback) is null ? [] : RollbackFields;
-        return labels
+        return LabelsOf(before, after)
             .Append(Ports(before, after))
             .Concat(Fields)
             .Concat(ofRollback)
-            .Where(part => !Equals(part.ValueIn(before), part.ValueIn(after)));
+            .Where(part => part.Differs(before, after));
     }
 
     /// <summary>The counter of restarts belongs to neither part.</summary>
@@ -82,7 +79,7 @@ public static class SpecParts
         !ReferenceEquals(before, after)
         && (
             !Codec.AreEqual(TemplateOf(before) with { ForceUpdate = 0 }, TemplateOf(after) with { ForceUpdate = 0 })
-            || Changed(before, after).Any(part => part.Of == PartOf.Release)
+            || LabelsOf(before, after).Concat(Fields).Any(part => part.Of == PartOf.Release && part.Differs(before, after))
         );
 
     /// <summary>Returns a third spec with the changes of settings that lead from one spec to another.</summary>
@@ -96,6 +93,13 @@ public static class SpecParts
         task
             .ServiceLabels.RemoveRange(Labels[PartOf.Release])
             .AddRange(spec.Annotations.Labels.Where(label => Labels[PartOf.Release].Contains(label.Key)));
+
+    private static IEnumerable<SpecPart> LabelsOf(ServiceSpec before, ServiceSpec after)
+    {
+        // The port with which a service becomes a site is also that of its earlier releases.
+        var areSites = before.Annotations.Labels.ContainsKey(SiteLabels.Name) && after.Annotations.Labels.ContainsKey(SiteLabels.Name);
+        return before.Annotations.Labels.Keys.Union(after.Annotations.Labels.Keys).Select(name => Label(name, areSites));
+    }
 
     private static SpecPart Setting<T>(string group, string name, Func<ServiceSpec, T> get, Func<ServiceSpec, T, ServiceSpec> set) =>
         new(PartOf.Settings, group, name, spec => get(spec), (onto, from) => set(onto, get(from)));
@@ -177,4 +181,7 @@ public sealed record SpecPart(
     string Name,
     Func<ServiceSpec, object?> ValueIn,
     Func<ServiceSpec, ServiceSpec, ServiceSpec> Copy
-);
+)
+{
+    internal bool Differs(ServiceSpec before, ServiceSpec after) => !Equals(ValueIn(before), ValueIn(after));
+}

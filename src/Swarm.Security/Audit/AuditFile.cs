@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Swarm.Linux;
 using Swarm.Model;
 
 namespace Swarm.Security.Audit;
@@ -25,6 +26,7 @@ internal sealed partial class AuditFile(string path) : IDisposable
     };
 
     private FileStream? _open;
+    private FileIdentity? _identity;
 
     private string Predecessor => path + ".1";
 
@@ -33,23 +35,18 @@ internal sealed partial class AuditFile(string path) : IDisposable
     {
         var line = new Line(record.Id, record.Time, record.Who, record.From, record.Action, record.Details, record.Result);
         byte[] bytes = [.. JsonSerializer.SerializeToUtf8Bytes(line, LineJson.Default.Line), (byte)'\n'];
-        var length = Length();
-        var isFull = length + bytes.Length >= MaxSize;
-
-        // A failed write or another program may have changed the file.
-        if (_open is null || _open.Position != length || isFull)
+        if (_open is null || HasChanged(_open))
         {
-            Reopen(isFull);
+            Reopen();
+        }
+
+        if (_open.Position + bytes.Length >= MaxSize)
+        {
+            File.Move(path, Predecessor, overwrite: true);
+            Reopen();
         }
 
         _open.Write(bytes);
-
-        // Another program has put a copy in its place. A record that is there twice counts once.
-        if (_open.Position != Length())
-        {
-            Reopen(isFull: false);
-            _open.Write(bytes);
-        }
     }
 
     public void Dispose()
@@ -90,25 +87,21 @@ internal sealed partial class AuditFile(string path) : IDisposable
         }
     }
 
-    private long? Length() => new FileInfo(path) is { Exists: true } file ? file.Length : null;
+    /// <summary>A failed write may have left half a line, and another program may have cut, deleted or replaced the file.</summary>
+    private bool HasChanged(FileStream open) => open.Position != open.Length || FileIdentity.Of(path) != _identity;
 
     [MemberNotNull(nameof(_open))]
-    private void Reopen(bool isFull)
+    private void Reopen()
     {
         Dispose();
         Directory.CreateDirectory(Path.GetDirectoryName(path)!, OwnerOnly | UnixFileMode.UserExecute);
-        if (isFull)
-        {
-            File.Move(path, Predecessor, overwrite: true);
-        }
-
         var file = new FileStream(path, Appending);
         try
         {
             file.Position = Math.Max(0, file.Length - 1);
             var endsWithHalfALine = file.ReadByte() is not (-1 or '\n');
             file.Write(endsWithHalfALine ? "\n"u8 : []);
-            _open = file;
+            (_open, _identity) = (file, FileIdentity.Of(file.SafeFileHandle));
         }
         catch
         {

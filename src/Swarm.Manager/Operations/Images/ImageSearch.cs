@@ -37,8 +37,9 @@ internal sealed class ImageSearch(IObjectStore store, INodeWorkClient client, Ti
         var isStored =
             ImageHolds.ManifestOf(view, DataInventory.DigestOf(image)) is { } manifest
             && DataInventory.DigestsOf([manifest]).All(part => RegistryReplication.RequestFor(view, part)?.Sources.Length > 0);
-        var isHere = own?.Find(image) is { Reference.Length: > 0 };
-        return isStored || isHere || (await AskAsync(_ => true, image, cancellation)).Any(one => one.HasImage);
+        return isStored || IsHere() || (await AskAsync(_ => true, image, cancellation)).Any(one => one.HasImage);
+
+        bool IsHere() => own?.Find(image) is { Reference.Length: > 0 };
     }
 
     /// <summary>Returns when an image with a digest was created, or <c>null</c> if no node that responds has it.</summary>
