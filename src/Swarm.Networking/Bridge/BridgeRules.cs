@@ -55,6 +55,14 @@ internal sealed class BridgeRules(string link, bool direct)
             Rule(text, chain, "ip6 daddr != ::1 fib daddr type local dnat ip6 to meta l4proto . th dport map @published6");
         }
 
+        foreach (var name in networks.Where(network => network.Record.Internal).Select(network => network.Link.Name))
+        {
+            Rule(text, "forward", $"iifname \"{name}\" oifname != \"{name}\" drop");
+            Rule(text, "forward", $"iifname != \"{name}\" oifname \"{name}\" drop");
+        }
+
+        // The rules of each network concern only new connections, so the cost of a stream does not grow with the networks.
+        Rule(text, "forward", "ct state established accept");
         foreach (var network in networks)
         {
             Masquerade(text, network);
@@ -137,8 +145,6 @@ internal sealed class BridgeRules(string link, bool direct)
 
         if (network.Record.Internal)
         {
-            Rule(text, "forward", $"iifname \"{name}\" oifname != \"{name}\" drop");
-            Rule(text, "forward", $"iifname != \"{name}\" oifname \"{name}\" drop");
             return;
         }
 

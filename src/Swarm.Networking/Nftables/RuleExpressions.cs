@@ -25,7 +25,7 @@ public sealed class RuleExpressions(NetlinkRequest rule)
     public RuleExpressions IsProtocol(byte protocol) => Meta(MetaProtocol).Is([protocol]);
 
     /// <summary>Matches packets that arrived through a link.</summary>
-    public RuleExpressions IsFromLink(string link) => Meta(MetaInputName).Is(LinkName(link));
+    public RuleExpressions IsFromLink(string link, bool not = false) => Meta(MetaInputName).Is(LinkName(link), not);
 
     /// <summary>Matches packets that leave through a link.</summary>
     public RuleExpressions IsToLink(string link, bool not = false) => Meta(MetaOutputName).Is(LinkName(link), not);

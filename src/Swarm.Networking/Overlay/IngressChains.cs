@@ -38,13 +38,19 @@ internal sealed class IngressChains(RuleBatch batch, string link, int mark, int 
             .Chain("steer", "filter", HookPreRouting, ChainOrder.Last)
             .Chain("steer_own", "route", HookLocalOut, ChainOrder.Last);
 
+        // Each packet of the node passes these chains, so those that concern nobody here leave at the first rule.
+        batch
+            .Rule("arrive", rule => rule.IsFromLink(link, not: true).Accept())
+            .Rule("leave", rule => rule.IsToLink(link, not: true).Accept())
+            .Rule("forward", rule => rule.IsKnown().Accept());
+
         // Packets from the network get the mark, too: the reverse path checks of firewalls and of the kernel must use the same table.
-        batch.Rule("arrive", rule => SetMark(rule.IsFromLink(link))).Rule("steer", rule => SetMark(rule.IsFromLink(link)));
+        batch.Rule("arrive", rule => SetMark(rule)).Rule("steer", rule => SetMark(rule.IsFromLink(link)));
         AddSteering("steer");
         AddSteering("steer_own");
         AddPorts(IPv4, mtu);
         AddPorts(IPv6, mtu);
-        batch.Rule("arrive", rule => rule.IsFromLink(link).IsFamily(FamilyInet).IsInSubnet(IPv4.Destination, Loopback).Drop());
+        batch.Rule("arrive", rule => rule.IsFamily(FamilyInet).IsInSubnet(IPv4.Destination, Loopback).Drop());
         foreach (var subnet in localSubnets.Prepend(Loopback))
         {
             var family = subnet.IsIPv6() ? IPv6 : IPv4;
@@ -102,8 +108,8 @@ internal sealed class IngressChains(RuleBatch batch, string link, int mark, int 
     {
         // Both sides derive their segment size from their own links, which have a larger MTU.
         batch
-            .Rule("arrive", rule => rule.IsFromLink(link).IsFamily(family.Number).LimitSegmentSize(mtu - family.Headers))
-            .Rule("leave", rule => rule.IsToLink(link).IsFamily(family.Number).LimitSegmentSize(mtu - family.Headers));
+            .Rule("arrive", rule => rule.IsFamily(family.Number).LimitSegmentSize(mtu - family.Headers))
+            .Rule("leave", rule => rule.IsFamily(family.Number).LimitSegmentSize(mtu - family.Headers));
         foreach (var chain in (string[])["prerouting", "output"])
         {
             batch.Rule(chain, rule => IsToThisNode(rule, family).LoadPort().GotoByMap("ports" + family.Suffix, Port));

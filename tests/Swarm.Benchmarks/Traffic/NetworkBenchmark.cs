@@ -5,12 +5,13 @@ using LabApi = Swarm.Lab.Lab;
 namespace Swarm.Benchmarks.Traffic;
 
 /// <summary>
-/// Measures the paths between containers. The labs of all contenders run at once and take turns, because the speed of a stream drifts by a
-/// fifth within minutes. wireguard-go connects two nodes without containers and bridges. Needs wireguard-go and wg.
+/// Measures the paths between containers. The labs of all contenders run at once and take many short turns, because the speed of a stream
+/// drifts by a third within seconds. wireguard-go connects two nodes without containers and bridges. Needs wireguard-go and wg.
 /// </summary>
 internal sealed class NetworkBenchmark(Contender contender, LabApi lab, string folder)
 {
     private const string Encrypted = "encrypted overlay";
+    private const int StreamsPerRun = 30;
 
     private sealed record Entry(string What, string Subject, NetworkPath Path);
 
@@ -21,11 +22,9 @@ internal sealed class NetworkBenchmark(Contender contender, LabApi lab, string f
     {
         if (contenders is not [var contender, .. var others])
         {
-            // Every other round runs backwards, so that no contender always follows the same load.
-            var turns = entries.GroupBy(entry => entry.What).SelectMany(samePath => samePath).ToArray();
-            foreach (var (what, subject, path) in Enumerable.Range(0, runs).SelectMany(run => run % 2 == 0 ? turns : turns.Reverse()))
+            foreach (var samePath in entries.GroupBy(entry => entry.What))
             {
-                await path.MeasureAsync(what, subject, results);
+                await CompareAsync([.. samePath], runs, results);
             }
 
             return;
@@ -43,6 +42,29 @@ internal sealed class NetworkBenchmark(Contender contender, LabApi lab, string f
             }
         });
     }
+
+    private static async Task CompareAsync(Entry[] entries, int runs, Results results)
+    {
+        var rates = entries.ToDictionary(entry => entry, _ => new List<double>());
+        foreach (var entry in InTurns(entries, runs * StreamsPerRun))
+        {
+            rates[entry].Add(await entry.Path.StreamAsync());
+        }
+
+        foreach (var entry in entries)
+        {
+            results.Add($"{entry.What}: one TCP stream", rates[entry], "Gbit/s", entry.Subject);
+        }
+
+        foreach (var (what, subject, path) in InTurns(entries, runs))
+        {
+            await path.MeasureRoundTripsAsync(what, subject, results);
+        }
+    }
+
+    /// <summary>Every other round runs backwards, so that no contender always follows the same load.</summary>
+    private static IEnumerable<Entry> InTurns(Entry[] entries, int rounds) =>
+        Enumerable.Range(0, rounds).SelectMany(round => round % 2 == 0 ? entries : entries.Reverse());
 
     private async Task<List<Entry>> ConnectAsync(WireGuard? wireGuard)
     {

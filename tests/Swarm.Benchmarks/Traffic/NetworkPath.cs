@@ -13,17 +13,28 @@ internal sealed class NetworkPath(int clientPid, int serverPid, IPEndPoint targe
     public const int Port = 5001;
 
     private const int WriteBytes = 128 << 10;
-    private static readonly TimeSpan StreamTime = TimeSpan.FromSeconds(3),
-        IdleTime = TimeSpan.FromSeconds(1),
+    private static readonly TimeSpan StreamTime = TimeSpan.FromMilliseconds(250),
+        PingTime = TimeSpan.FromSeconds(1),
         PingInterval = TimeSpan.FromMilliseconds(2),
         ConnectLimit = TimeSpan.FromSeconds(10);
 
+    /// <summary>Returns the rate of a short stream in Gbit/s.</summary>
     /// <exception cref="OperationCanceledException">The path carries nothing.</exception>
-    public async Task MeasureAsync(string what, string subject, Results results)
+    public async Task<double> StreamAsync()
     {
-        using var listener = Open(serverPid);
-        listener.Bind(new IPEndPoint(IPAddress.Any, Port));
-        listener.Listen();
+        using var listener = Listen();
+        var (sender, receiver) = await ConnectAsync(listener);
+        using (sender)
+        using (receiver)
+        {
+            return await StreamAsync(sender, receiver, StreamTime);
+        }
+    }
+
+    /// <exception cref="OperationCanceledException">The path carries nothing.</exception>
+    public async Task MeasureRoundTripsAsync(string what, string subject, Results results)
+    {
+        using var listener = Listen();
         var (asker, echo) = await ConnectAsync(listener);
         var (sender, receiver) = await ConnectAsync(listener);
         using (asker)
@@ -32,15 +43,16 @@ internal sealed class NetworkPath(int clientPid, int serverPid, IPEndPoint targe
         using (receiver)
         {
             var echoing = OnThreadAsync(() => Echo(echo));
-            results.Add($"{what}: round trip, idle", [Ping(asker, IdleTime)], "ms", subject);
-            var sending = OnThreadAsync(() => Send(sender));
-            var receiving = OnThreadAsync(() => Receive(receiver));
-            results.Add($"{what}: round trip beside a stream", [Ping(asker, StreamTime)], "ms", subject);
-            results.Add($"{what}: one TCP stream", [await receiving], "Gbit/s", subject);
+            results.Add($"{what}: round trip, idle", [Ping(asker)], "ms", subject);
+            var streaming = StreamAsync(sender, receiver, PingTime);
+            results.Add($"{what}: round trip beside a stream", [Ping(asker)], "ms", subject);
             asker.Shutdown(SocketShutdown.Send);
-            await Task.WhenAll(echoing, sending);
+            await Task.WhenAll(echoing, streaming);
         }
     }
+
+    private static async Task<double> StreamAsync(Socket sender, Socket receiver, TimeSpan time) =>
+        (await Task.WhenAll(OnThreadAsync(() => Receive(receiver)), OnThreadAsync(() => Send(sender, time))))[0];
 
     private static async Task<double> OnThreadAsync(Func<double> work) => (await Bench.OnThreadsAsync(1, _ => work()))[0];
 
@@ -51,10 +63,10 @@ internal sealed class NetworkPath(int clientPid, int serverPid, IPEndPoint targe
     }
 
     /// <summary>Returns the median of the round trips in milliseconds.</summary>
-    private static double Ping(Socket socket, TimeSpan time)
+    private static double Ping(Socket socket)
     {
         var (message, trips) = (new byte[1], new List<double>());
-        for (var watch = Stopwatch.StartNew(); watch.Elapsed < time; Thread.Sleep(PingInterval))
+        for (var watch = Stopwatch.StartNew(); watch.Elapsed < PingTime; Thread.Sleep(PingInterval))
         {
             var start = Stopwatch.GetTimestamp();
             socket.Send(message);
@@ -76,10 +88,10 @@ internal sealed class NetworkPath(int clientPid, int serverPid, IPEndPoint targe
         return count;
     }
 
-    private static double Send(Socket socket)
+    private static double Send(Socket socket, TimeSpan time)
     {
         var (buffer, bytes) = (new byte[WriteBytes], 0L);
-        for (var watch = Stopwatch.StartNew(); watch.Elapsed < StreamTime; )
+        for (var watch = Stopwatch.StartNew(); watch.Elapsed < time; )
         {
             bytes += socket.Send(buffer);
         }
@@ -98,6 +110,14 @@ internal sealed class NetworkPath(int clientPid, int serverPid, IPEndPoint targe
         }
 
         return bytes * 8 / watch.Elapsed.TotalSeconds / 1e9;
+    }
+
+    private Socket Listen()
+    {
+        var listener = Open(serverPid);
+        listener.Bind(new IPEndPoint(IPAddress.Any, Port));
+        listener.Listen();
+        return listener;
     }
 
     /// <summary>After an asynchronous call, .NET would only emulate the blocking ones, through another thread.</summary>
