@@ -86,17 +86,15 @@ internal sealed class StagedContent(string data)
     private void Move(SafeFileHandle content, SafeFileHandle target)
     {
         // Volumes with driver options are separate file systems, to which nothing can be renamed.
-        var isMounted = OverlayMount.IsMountPoint(data);
-        if (!isMounted)
+        if (!OverlayMount.IsMountPoint(data))
         {
             Merge(content, target);
         }
 
         Copy(content, target, CancellationToken.None);
-        if (isMounted)
-        {
-            SyncFileSystem(target);
-        }
+
+        // The marker's deletion must not reach the disk before the content does.
+        SyncFileSystem(target);
     }
 
     /// <summary>Leaves only the directories that both have.</summary>
