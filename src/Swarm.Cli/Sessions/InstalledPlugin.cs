@@ -22,17 +22,17 @@ internal sealed record InstalledPlugin(string Name, string Path, JsonElement Met
     public string Vendor => Field("Vendor");
     public string Version => Field("Version");
 
-    /// <summary>Asks all plugins for their metadata. Those that are broken have an <see cref="Error"/>.</summary>
-    public static IReadOnlyList<InstalledPlugin> FindAll(Session session) =>
-        [
-            .. PluginCommand
-                .Folders(session)
-                .Where(Directory.Exists)
-                .SelectMany(folder => Directory.EnumerateFiles(folder, Prefix + "*", new EnumerationOptions { IgnoreInaccessible = true }))
-                .DistinctBy(System.IO.Path.GetFileName)
-                .Select(Ask)
-                .OrderBy(plugin => plugin.Name, StringComparer.Ordinal),
-        ];
+    /// <summary>Asks all plugins for their metadata at once. Those that are broken have an <see cref="Error"/>.</summary>
+    public static IReadOnlyList<InstalledPlugin> FindAll(Session session)
+    {
+        var paths = PluginCommand
+            .Folders(session)
+            .Where(Directory.Exists)
+            .SelectMany(folder => Directory.EnumerateFiles(folder, Prefix + "*", new EnumerationOptions { IgnoreInaccessible = true }))
+            .DistinctBy(System.IO.Path.GetFileName);
+        var plugins = Task.WhenAll(paths.Select(path => Task.Run(() => Ask(path)))).GetAwaiter().GetResult();
+        return [.. plugins.OrderBy(plugin => plugin.Name, StringComparer.Ordinal)];
+    }
 
     /// <summary>Returns the plugin of the first folder that has one, which may be broken, or `null`.</summary>
     public static InstalledPlugin? Find(Session session, string name)

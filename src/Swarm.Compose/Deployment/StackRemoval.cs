@@ -8,6 +8,8 @@ namespace Swarm.Compose.Deployment;
 /// <param name="say">Receives a line for each change.</param>
 public sealed class StackRemoval(EngineClient client, TimeProvider time, Action<string> say)
 {
+    /// <summary>The leader needs one more commit to end the tasks of a removed service.</summary>
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(4);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Maximum time to wait until the stopping tasks of a network are gone.</summary>
@@ -66,9 +68,10 @@ public sealed class StackRemoval(EngineClient client, TimeProvider time, Action<
     /// <summary>Removes a network, which remains in use until its last task has stopped.</summary>
     private async Task RemoveNetworkAsync(string id, CancellationToken cancellation)
     {
-        var retry = new Retry(time, RetryDelay, e => e is EngineClientException { Status: not HttpStatusCode.NotFound })
+        var retry = new Retry(time, FirstRetry, e => e is EngineClientException { Status: not HttpStatusCode.NotFound })
         {
             Limit = MaxWait,
+            MaxPause = RetryDelay,
         };
         await UnlessGoneAsync(retry.RunAsync(() => client.RemoveNetworkAsync(id, cancellation), cancellation));
     }

@@ -9,20 +9,22 @@ namespace Swarm.Images.Archives;
 public sealed class ReadAhead : ReadOnlyStream
 {
     private const int ReadSize = 128 * 1024,
-        Ahead = 16 * ReadSize;
-    private readonly Pipe _pipe = new(
-        new PipeOptions(
-            pauseWriterThreshold: Ahead,
-            resumeWriterThreshold: Ahead / 2,
-            minimumSegmentSize: ReadSize,
-            useSynchronizationContext: false
-        )
-    );
+        Refill = 8 * ReadSize;
+    private readonly Pipe _pipe;
     private readonly Stream _output;
     private readonly Task _reading;
 
-    public ReadAhead(Stream input)
+    /// <param name="bytes">How far it reads ahead. More evens out large files, which are slow to read, and small ones.</param>
+    public ReadAhead(Stream input, int bytes = 2 * Refill)
     {
+        _pipe = new Pipe(
+            new PipeOptions(
+                pauseWriterThreshold: bytes,
+                resumeWriterThreshold: bytes - Refill,
+                minimumSegmentSize: ReadSize,
+                useSynchronizationContext: false
+            )
+        );
         _output = _pipe.Reader.AsStream();
         _reading = Task.Run(() => ReadAsync(input));
     }

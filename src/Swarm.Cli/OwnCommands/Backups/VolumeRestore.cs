@@ -14,6 +14,7 @@ internal sealed class VolumeRestore(CliContext cli, EngineClient client)
     private const int EmptyArchiveSize = 1024;
 
     private const int UploadSize = 512 << 10;
+    private const int ReadAheadSize = 24 << 20;
 
     /// <summary>A new cluster restores the volumes of a lost one, so this is no error.</summary>
     public async Task WarnIfForeignAsync(BackupInfo info, CancellationToken cancellation)
@@ -152,7 +153,7 @@ internal sealed class VolumeRestore(CliContext cli, EngineClient client)
     public async Task FillAsync(string name, BackupInfo info, Stream content, CancellationToken cancellation)
     {
         var identity = new QueryString().Add("data", name == info.Volume ? info.DataId : null);
-        using (var archive = new StreamContent(new ReadAhead(content), UploadSize))
+        using (var archive = new StreamContent(new ReadAhead(content, ReadAheadSize), UploadSize))
         {
             await client.BytesAsync(HttpMethod.Post, ImportOf(name) + identity, cancellation, archive);
         }
