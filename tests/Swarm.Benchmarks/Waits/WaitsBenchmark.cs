@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Swarm.Api.Client;
+using Swarm.Api.Wire;
 using LabApi = Swarm.Lab.Lab;
 
 namespace Swarm.Benchmarks.Waits;
@@ -36,7 +37,7 @@ internal sealed class WaitsBenchmark(Contender contender, string client, LabApi 
     private async Task RunAsync(int others)
     {
         using var manager = lab.Connect("m1");
-        foreach (var batch in Enumerable.Range(0, others).Select(number => Bench.Sleepers($"other{number}", OtherReplicas)).Chunk(Batch))
+        foreach (var batch in Enumerable.Range(0, others).Select(OtherService).Chunk(Batch))
         {
             await Task.WhenAll(batch.Select(spec => manager.CreateServiceAsync(spec, default)));
             await Bench.UntilAsync(Stopwatch.StartNew(), "the other services run", async token =>
@@ -64,6 +65,16 @@ internal sealed class WaitsBenchmark(Contender contender, string client, LabApi 
         {
             Add("`lab stop`", await ShellAsync($"$0 lab stop {lab.Record.Name}"));
         }
+    }
+
+    /// <summary>
+    /// Its tasks use the host's network. The nodes of a lab share one kernel, which needs over a minute to remove the networks of 600
+    /// containers, and starts no container on any node meanwhile.
+    /// </summary>
+    private static ServiceSpec OtherService(int number)
+    {
+        var spec = Bench.Sleepers($"other{number}", OtherReplicas);
+        return spec with { TaskTemplate = spec.TaskTemplate! with { Networks = [new NetworkAttachmentConfig { Target = "host" }] } };
     }
 
     /// <summary>The manager that is asked, and the leader, stay.</summary>
