@@ -107,7 +107,7 @@ public sealed class WatchTests
     [Fact]
     public async Task A_flood_of_commits_is_readable_at_once_and_wakes_a_reader_once_in_an_interval()
     {
-        var time = new FakeTimeProvider();
+        var time = new FakeTimeProvider(DateTimeOffset.MinValue);
         var tables = new ObjectTables(time, new WakePace(time));
         using var watch = tables.Watch();
         for (var i = 0; i < WakePace.Burst; i++)
@@ -144,7 +144,7 @@ public sealed class WatchTests
     [Fact]
     public void Commits_at_the_pace_never_wait_and_a_flood_waits_one_interval_at_a_time()
     {
-        var time = new FakeTimeProvider();
+        var time = new FakeTimeProvider(DateTimeOffset.MinValue);
         var pace = new WakePace(time);
         for (var i = 0; i < 10 * WakePace.Burst; i++)
         {
