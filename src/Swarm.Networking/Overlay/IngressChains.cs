@@ -38,7 +38,7 @@ internal sealed class IngressChains(RuleBatch batch, string link, int mark, int 
             .Chain("steer", "filter", HookPreRouting, ChainOrder.Last)
             .Chain("steer_own", "route", HookLocalOut, ChainOrder.Last);
 
-        // Each packet of the node passes these chains, so those that concern nobody here leave at the first rule.
+        // All of the node's traffic passes these chains, so their first rule accepts the packets that no later rule would match.
         batch
             .Rule("arrive", rule => rule.IsFromLink(link, not: true).Accept())
             .Rule("leave", rule => rule.IsToLink(link, not: true).Accept())

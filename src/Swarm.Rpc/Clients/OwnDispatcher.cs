@@ -10,12 +10,6 @@ namespace Swarm.Rpc.Clients;
 /// <param name="timeout">The time limit for the first message of a session.</param>
 internal sealed class OwnDispatcher(OwnManager own, TimeSpan timeout, TimeProvider time) : IDispatcherClient
 {
-    /// <summary>The failure of its session is how a node learns that its clock has jumped past the end of its certificate.</summary>
-    private IDispatcher Current =>
-        own.Credentials.Current.NotAfter <= time.GetUtcNow()
-            ? throw new RpcFault(RpcStatus.Unauthenticated, "the certificate of this node has expired")
-            : own.Dispatcher() ?? throw RpcFault.NoManager();
-
     public async IAsyncEnumerable<SessionMessage> SessionAsync(
         SessionRequest request,
         [EnumeratorCancellation] CancellationToken cancellation
@@ -23,23 +17,31 @@ internal sealed class OwnDispatcher(OwnManager own, TimeSpan timeout, TimeProvid
     {
         using var opening = new CancellationTokenSource(timeout, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, opening.Token);
-        await using var messages = Current.SessionAsync(own.Credentials.Identity, request, linked.Token).GetAsyncEnumerator(linked.Token);
+        await using var messages = Dispatcher()
+            .SessionAsync(own.Credentials.Identity, request, linked.Token)
+            .GetAsyncEnumerator(linked.Token);
         while (await MoveNextAsync(messages, cancellation))
         {
-            // After a message that came too late, the session would end at once, and no round would get a longer limit.
             opening.CancelAfter(Timeout.InfiniteTimeSpan);
-            yield return opening.IsCancellationRequested ? throw Interrupted() : messages.Current;
+
+            // A late first message must fail this attempt, so that the next one gets a longer time limit.
+            if (opening.IsCancellationRequested)
+            {
+                throw Interrupted();
+            }
+
+            yield return messages.Current;
         }
     }
 
     public Task<HeartbeatResponse> HeartbeatAsync(HeartbeatRequest request, CancellationToken cancellation) =>
-        Current.HeartbeatAsync(own.Credentials.Identity, request, cancellation);
+        Dispatcher().HeartbeatAsync(own.Credentials.Identity, request, cancellation);
 
     public Task UpdateTaskStatusAsync(UpdateTaskStatusRequest request, CancellationToken cancellation) =>
-        Current.UpdateTaskStatusAsync(own.Credentials.Identity, request, cancellation);
+        Dispatcher().UpdateTaskStatusAsync(own.Credentials.Identity, request, cancellation);
 
     public Task AcknowledgeNetworksAsync(AcknowledgeNetworksRequest request, CancellationToken cancellation) =>
-        Current.AcknowledgeNetworksAsync(own.Credentials.Identity, request, cancellation);
+        Dispatcher().AcknowledgeNetworksAsync(own.Credentials.Identity, request, cancellation);
 
     /// <summary>The time limit or the end of the leadership interrupts a session, and the agent then asks the other managers.</summary>
     private static async Task<bool> MoveNextAsync(IAsyncEnumerator<SessionMessage> messages, CancellationToken cancellation)
@@ -52,6 +54,17 @@ internal sealed class OwnDispatcher(OwnManager own, TimeSpan timeout, TimeProvid
         {
             throw Interrupted();
         }
+    }
+
+    private IDispatcher Dispatcher()
+    {
+        // The failure of its session is how a node learns that its clock has jumped past the expiry of its certificate.
+        if (own.Credentials.Current.NotAfter <= time.GetUtcNow())
+        {
+            throw new RpcFault(RpcStatus.Unauthenticated, "the certificate of this node has expired");
+        }
+
+        return own.Dispatcher() ?? throw RpcFault.NoManager();
     }
 
     private static RpcFault Interrupted() => new(RpcStatus.Unavailable, "this node's own manager is slow, or no longer leads");
