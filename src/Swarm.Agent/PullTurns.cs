@@ -6,7 +6,7 @@ namespace Swarm.Agent;
 internal sealed class PullTurns(int width)
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, (FifoSemaphore Turns, int Tasks)> _images = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (RankedSemaphore Turns, int Tasks)> _images = new(StringComparer.Ordinal);
 
     internal async Task RunAsync(string image, Func<Task> pull, CancellationToken cancellation)
     {
@@ -22,11 +22,11 @@ internal sealed class PullTurns(int width)
         }
     }
 
-    private FifoSemaphore Join(string image)
+    private RankedSemaphore Join(string image)
     {
         lock (_lock)
         {
-            var (turns, tasks) = _images.TryGetValue(image, out var queue) ? queue : (new FifoSemaphore(width), 0);
+            var (turns, tasks) = _images.TryGetValue(image, out var queue) ? queue : (new RankedSemaphore(width), 0);
             _images[image] = (turns, tasks + 1);
             return turns;
         }

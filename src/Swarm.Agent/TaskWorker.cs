@@ -52,6 +52,9 @@ internal sealed partial class TaskWorker
     /// <summary>Whether the task has been told to stop, or has ended.</summary>
     internal bool IsEnding => IsToldToStop || _task.Status.State.IsTerminal();
 
+    /// <summary>Its place among the tasks that wait to start. A single replica comes first, because nothing else serves.</summary>
+    private ulong Rank => _task.IsSingle ? 0 : _task.Slot;
+
     /// <summary>Completes when the task has its final state and its container has stopped.</summary>
     internal Task EndedAsync(CancellationToken cancellation) => _ended.WaitAsync(cancellation);
 
@@ -221,7 +224,7 @@ internal sealed partial class TaskWorker
         }
 
         Report(TaskState.Preparing, "preparing");
-        using (await _context.Prepares.EnterAsync(cancellation))
+        using (await _context.Prepares.EnterAsync(Rank, cancellation))
         {
             await _context.Executor.PrepareAsync(_task, secrets, text => Report(TaskState.Preparing, text), cancellation);
         }
@@ -238,7 +241,7 @@ internal sealed partial class TaskWorker
         await _context.Executor.WaitForReleaseAsync(_task, cancellation);
         await _context.Ports.EnterAsync(this, ReportHeldPort, cancellation);
         ContainerStatus container;
-        using (await _context.Starts.EnterAsync(cancellation))
+        using (await _context.Starts.EnterAsync(Rank, cancellation))
         {
             // Store this state first, so that a restarted daemon does not start the container a second time.
             Report(TaskState.Starting, "starting");

@@ -34,9 +34,9 @@ internal sealed record TaskWorkerContext(
 
     internal PullTurns Pulls { get; } = new(Width);
 
-    internal FifoSemaphore Prepares { get; } = new(Width);
+    internal RankedSemaphore Prepares { get; } = new(Width);
 
-    internal FifoSemaphore Starts { get; } = new(Width);
+    internal RankedSemaphore Starts { get; } = new(Width);
 
-    internal FifoSemaphore Removes { get; } = new(Width);
+    internal RankedSemaphore Removes { get; } = new(Width);
 }

@@ -139,6 +139,29 @@ public sealed class TaskLifeTests : IAsyncLifetime
         Assert.Equal(TaskWorkerContext.Width, _node.Containers.MostPreparing);
     }
 
+    [Theory]
+    [InlineData(1, true, 1)]
+    [InlineData(2, false, 3)]
+    public async Task A_single_replica_or_a_lower_slot_starts_before_tasks_that_have_waited_longer(ulong slot, bool isSingle, ulong others)
+    {
+        _node.Containers.Pulls = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        SwarmTask[] many = [.. Enumerable.Range(0, 40).Select(i => AgentNode.Assigned($"t{i:00}") with { Slot = others })];
+        _node.Manager.Assign(many);
+        _node.Start();
+        await Task.WhenAll(many.Select(task => _node.ReachesAsync(task.Id, TaskState.Preparing)));
+        _node.Manager.Assign(AgentNode.Assigned("urgent") with { Slot = slot, IsSingle = isSingle });
+        await _node.ReachesAsync("urgent", TaskState.Preparing);
+
+        // Each task that gives up its preparation makes room for one of the 33 that wait.
+        foreach (var task in many.Where(task => _node.Containers.Calls.Contains($"prepare {task.Id}")).ToList())
+        {
+            _node.Manager.Assign(task with { DesiredState = TaskState.Shutdown });
+            await _node.ReachesAsync(task.Id, TaskState.Shutdown);
+        }
+
+        await _node.UntilAsync("the urgent task is prepared", () => _node.Containers.Calls.Contains("prepare urgent"));
+    }
+
     [Fact]
     public async Task Secrets_and_credentials_reach_the_container_but_not_the_journal()
     {
