@@ -33,7 +33,7 @@ internal sealed class Clients(World world, RaftRules rules)
         }
 
         // The rules have not seen the entry yet if it was appended in this step.
-        await world.DelayAsync(TimeSpan.FromMilliseconds(2));
+        await world.LaterStepAsync();
         if (rules.Find(result.Index, term) is not { } entry || entry.Text != value)
         {
             world.Violate($"{manager.Id} has acknowledged {value.Trim()} as entry {result.Index} of term {term}, which it is not");

@@ -70,6 +70,16 @@ internal sealed class World
 
     internal Task DelayAsync(TimeSpan delay) => Task.Delay(delay, Time);
 
+    /// <summary>Waits until the present step has ended. A short delay alone could fire within it.</summary>
+    internal async Task LaterStepAsync()
+    {
+        var step = Counts["steps"];
+        while (Counts["steps"] == step)
+        {
+            await DelayAsync(TimeSpan.FromMilliseconds(2));
+        }
+    }
+
     /// <summary>Fires the next timer, sometimes together with others, and runs all work that follows from that.</summary>
     internal async Task StepAsync()
     {

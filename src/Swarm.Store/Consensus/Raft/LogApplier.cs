@@ -9,11 +9,14 @@ internal sealed class LogApplier(RaftLog log, RaftStateMachine machine, MemberSt
     : IAsyncDisposable
 {
     private readonly WakeUp _wakeUp = new();
+
+    // Never disposed: a call that waits for it would then ignore its cancellation.
     private readonly SemaphoreSlim _applying = new(1, 1);
     private readonly IndexWaiters _waiters = new();
     private readonly CancellationTokenSource _lifetime = new();
     private Task _loop = Task.CompletedTask;
     private long _applied = applied;
+    private volatile bool _hasFailed;
 
     internal long Index => Volatile.Read(ref _applied);
 
@@ -25,6 +28,16 @@ internal sealed class LogApplier(RaftLog log, RaftStateMachine machine, MemberSt
     }
 
     internal void Wake() => _wakeUp.Set();
+
+    /// <summary>Applies the committed entries without waiting for the loop. A failure goes to those who wait for an entry.</summary>
+    /// <exception cref="OperationCanceledException">This manager stops.</exception>
+    internal async Task ApplyAsync()
+    {
+        while (!_hasFailed && Index < log.CommittedIndex)
+        {
+            await ApplySomeAsync();
+        }
+    }
 
     internal ValueTask WaitAsync(long index, CancellationToken cancellation) => _waiters.WaitAsync(index, cancellation);
 
@@ -50,8 +63,8 @@ internal sealed class LogApplier(RaftLog log, RaftStateMachine machine, MemberSt
     {
         await _lifetime.CancelAsync();
         await _loop;
+        await _applying.WaitAsync();
         _waiters.Fail(new OperationCanceledException("this manager has stopped"));
-        _applying.Dispose();
         _lifetime.Dispose();
     }
 
@@ -62,30 +75,21 @@ internal sealed class LogApplier(RaftLog log, RaftStateMachine machine, MemberSt
             while (true)
             {
                 await _wakeUp.WaitAndResetAsync(_lifetime.Token);
-                while (Index < log.CommittedIndex)
-                {
-                    await ApplySomeAsync();
-                }
+                await ApplyAsync();
             }
         }
         catch (OperationCanceledException) when (_lifetime.IsCancellationRequested)
         {
             // Normal shutdown.
         }
-        catch (Exception e)
-        {
-            // A committed entry cannot be applied, so this replica would fall behind forever.
-            health.ReportBroken(e);
-            _waiters.Fail(e);
-        }
     }
 
     private async Task ApplySomeAsync()
     {
-        await _applying.WaitAsync(_lifetime.Token);
+        using var pause = await PauseAsync(_lifetime.Token);
         try
         {
-            foreach (var item in log.Read(Index + 1, log.CommittedIndex))
+            foreach (var item in _hasFailed ? [] : log.Read(Index + 1, log.CommittedIndex))
             {
                 if (item.Kind == LogItemKind.Members)
                 {
@@ -96,13 +100,16 @@ internal sealed class LogApplier(RaftLog log, RaftStateMachine machine, MemberSt
                 Volatile.Write(ref _applied, item.Index);
                 _waiters.Reach(item.Index);
             }
-        }
-        finally
-        {
-            _applying.Release();
-        }
 
-        log.SaveCommitIndex();
+            log.SaveCommitIndex();
+        }
+        catch (Exception e) when (e is not OperationCanceledException || !_lifetime.IsCancellationRequested)
+        {
+            // A committed entry cannot be applied, so this replica would fall behind forever.
+            _hasFailed = true;
+            health.ReportBroken(e);
+            _waiters.Fail(e);
+        }
     }
 
     private async Task SaveMembersAsync(LogItem item)

@@ -19,6 +19,22 @@ internal sealed class LogSync(IDiskThread thread, Action sync, Func<long> durabl
         }
     }
 
+    /// <summary>Syncs on the calling thread. A failure is reported to the health of the disk.</summary>
+    internal void Run()
+    {
+        Interlocked.Exchange(ref _isQueued, false);
+        try
+        {
+            sync();
+        }
+        catch (BrokenDiskException)
+        {
+            // Already reported; pending commits throw it as well.
+        }
+
+        Interlocked.Exchange(ref _synced, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+    }
+
     /// <summary>Returns once the entry is durable.</summary>
     /// <exception cref="BrokenDiskException">The disk failed before the entry became durable.</exception>
     internal async ValueTask WaitAsync(long index, CancellationToken cancellation)
@@ -40,20 +56,5 @@ internal sealed class LogSync(IDiskThread thread, Action sync, Func<long> durabl
     {
         await thread.RunAsync(Run);
         thread.Dispose();
-    }
-
-    private void Run()
-    {
-        Interlocked.Exchange(ref _isQueued, false);
-        try
-        {
-            sync();
-        }
-        catch (BrokenDiskException)
-        {
-            // Already reported; pending commits throw it as well.
-        }
-
-        Interlocked.Exchange(ref _synced, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
     }
 }

@@ -16,7 +16,7 @@ public sealed partial class RaftConsensus
         if (leadership.IsLeader)
         {
             // The only voter need not confirm its leadership, because no other manager can lead or commit.
-            var isCurrent = _log.AppliedIndex == _log.LastIndex && IsOnlyVoter && _log.Leadership?.Term == leadership.Term;
+            var isCurrent = IsAloneAndCurrent && _log.Leadership?.Term == leadership.Term;
             await (isCurrent ? ValueTask.CompletedTask : LeadBarrierAsync(cancellation));
             return leadership.Term;
         }

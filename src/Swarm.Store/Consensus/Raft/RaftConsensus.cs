@@ -231,7 +231,8 @@ public sealed partial class RaftConsensus : IConsensus
                 Term = proposal.Term,
                 Context = proposal,
             };
-            await _cluster.ReplicateAsync(appended, cancellation);
+            var commitsAlone = IsAloneAndCurrent && _log.Syncs.IsFast;
+            await (commitsAlone ? _log.CommitAloneAsync(entry, proposal, cancellation) : _cluster.ReplicateAsync(appended, cancellation));
         }
         catch (Exception e) when (e is NotLeaderException or OperationCanceledException or ObjectDisposedException or IOException)
         {
@@ -287,6 +288,8 @@ public sealed partial class RaftConsensus : IConsensus
     private IReadOnlyList<string> Voters() => _log.Members.Current.NodeIds;
 
     private bool IsOnlyVoter => Voters() is [var only] && only == NodeId;
+
+    private bool IsAloneAndCurrent => _log.AppliedIndex == _log.LastIndex && IsOnlyVoter;
 
     private bool IsReachable(string nodeId) => _cluster.Members.Any(peer => peer.NodeId == nodeId && peer.IsReachable);
 

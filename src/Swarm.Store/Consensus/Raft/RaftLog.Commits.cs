@@ -1,3 +1,5 @@
+using Swarm.Store.Consensus.Raft.Disk;
+
 namespace Swarm.Store.Consensus.Raft;
 
 /// <summary>Tracks the commit index.</summary>
@@ -14,18 +16,26 @@ internal sealed partial class RaftLog
         endIndex = Math.Min(endIndex, LastIndex);
         await _syncing.WaitAsync(endIndex, cancellation);
 
-        if (_leadership is { } own)
-        {
-            endIndex = Math.Min(endIndex, _matches.MajorityIndex(_voters(), _nodeId, own.Term, _segments.DurableIndex));
-            if (endIndex < own.FirstIndex)
-            {
-                // Raft, section 5.4.2: entries of earlier terms are only committed together with one of the current
-                // term.
-                return 0;
-            }
-        }
+        var advance = AdvanceCommit(_leadership is { } own ? CommittableUpTo(endIndex, own) : endIndex);
+        WakeApplier(advance);
+        return advance;
+    }
 
-        return AdvanceCommit(endIndex);
+    /// <summary>
+    /// Appends, syncs, commits and applies an entry of a leader that is the only voter. It does all of that on the calling thread, because
+    /// there is nothing to replicate meanwhile. If a member has just been added, the entry waits for the next round of replication.
+    /// </summary>
+    /// <inheritdoc cref="AppendAsLeaderAsync"/>
+    internal async ValueTask CommitAloneAsync(ReadOnlyMemory<byte> content, Proposal proposal, CancellationToken cancellation)
+    {
+        var kind = content.IsEmpty ? LogItemKind.Empty : LogItemKind.Data;
+        var index = await AppendUnsyncedAsync(proposal.Term, kind, content, proposal, isNoOp: false, cancellation);
+        _syncing.Run();
+        _health.ThrowIfBroken();
+        if (_leadership is { } own && AdvanceCommit(CommittableUpTo(index, own)) > 0)
+        {
+            await _applier.ApplyAsync();
+        }
     }
 
     /// <summary>
@@ -92,7 +102,22 @@ internal sealed partial class RaftLog
             && FindTerm(learned.Index) == learned.Term
         )
         {
-            AdvanceCommit(learned.Index);
+            WakeApplier(AdvanceCommit(learned.Index));
+        }
+    }
+
+    /// <summary>Raft, section 5.4.2: entries of earlier terms are only committed together with one of the current term.</summary>
+    private long CommittableUpTo(long endIndex, OwnLeadership own)
+    {
+        var held = Math.Min(endIndex, _matches.MajorityIndex(_voters(), _nodeId, own.Term, _segments.DurableIndex));
+        return held < own.FirstIndex ? 0 : held;
+    }
+
+    private void WakeApplier(long advance)
+    {
+        if (advance > 0)
+        {
+            _applier.Wake();
         }
     }
 
@@ -105,7 +130,6 @@ internal sealed partial class RaftLog
             var seen = Interlocked.CompareExchange(ref _committed, endIndex, before);
             if (seen == before)
             {
-                _applier.Wake();
                 return endIndex - before;
             }
 

@@ -23,11 +23,14 @@ internal sealed partial class RaftLog : IAsyncDisposable
     private readonly DiskHealth _health;
     private readonly SegmentedLog _segments;
     private readonly EntryWindow _window = new();
+
+    // Never disposed: a writer that waits for it would then ignore its cancellation.
     private readonly SemaphoreSlim _writing = new(1, 1);
     private readonly LogApplier _applier;
     private readonly LogSync _syncing;
     private long _last;
     private long _committed;
+    private bool _isClosed;
     private volatile OwnLeadership? _leadership;
 
     internal RaftLog(
@@ -129,47 +132,9 @@ internal sealed partial class RaftLog : IAsyncDisposable
         CancellationToken cancellation
     )
     {
-        while (true)
-        {
-            await _writing.WaitAsync(cancellation);
-            try
-            {
-                // H4: another node may already lead in a newer term although this one has not stepped down yet. An
-                // entry of ours under that term would look like the other leader's own.
-                var own = _leadership;
-                var begins = isNoOp && term > (own?.Term ?? -1);
-                if (term != Term || (!begins && term != own?.Term))
-                {
-                    throw new NotLeaderException();
-                }
-
-                var item = new LogItem(LastIndex + 1, term, kind, content, proposal);
-                if (_health.Failure is { } failure)
-                {
-                    throw new IOException(failure.Why, LinuxError.NoSpace);
-                }
-
-                Append([item]);
-                _leadership = begins ? new OwnLeadership(term, item.Index) : own;
-                if (proposal is not null)
-                {
-                    proposal.Index = item.Index;
-                }
-
-                _syncing.Wake();
-                return item.Index;
-            }
-            catch (IOException e) when (isNoOp && LinuxError.IsNoSpace(e))
-            {
-                // Wait below, after releasing the gate.
-            }
-            finally
-            {
-                _writing.Release();
-            }
-
-            await _health.WaitUntilWritableAsync(cancellation);
-        }
+        var index = await AppendUnsyncedAsync(term, kind, content, proposal, isNoOp, cancellation);
+        _syncing.Wake();
+        return index;
     }
 
     /// <summary>
@@ -277,10 +242,66 @@ internal sealed partial class RaftLog : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        // No entry may follow the last sync.
+        await _writing.WaitAsync();
+        _isClosed = true;
+        _writing.Release();
         await _syncing.DisposeAsync();
         await _applier.DisposeAsync();
         _segments.Dispose();
-        _writing.Dispose();
+    }
+
+    /// <inheritdoc cref="AppendAsLeaderAsync"/>
+    private async ValueTask<long> AppendUnsyncedAsync(
+        long term,
+        LogItemKind kind,
+        ReadOnlyMemory<byte> content,
+        Proposal? proposal,
+        bool isNoOp,
+        CancellationToken cancellation
+    )
+    {
+        while (true)
+        {
+            await _writing.WaitAsync(cancellation);
+            try
+            {
+                // H4: another node may already lead in a newer term although this one has not stepped down yet. An
+                // entry of ours under that term would look like the other leader's own.
+                var own = _leadership;
+                var begins = isNoOp && term > (own?.Term ?? -1);
+                var leads = term == Term && (begins || term == own?.Term);
+                if (!leads || _isClosed)
+                {
+                    throw new NotLeaderException();
+                }
+
+                var item = new LogItem(LastIndex + 1, term, kind, content, proposal);
+                if (_health.Failure is { } failure)
+                {
+                    throw new IOException(failure.Why, LinuxError.NoSpace);
+                }
+
+                Append([item]);
+                _leadership = begins ? new OwnLeadership(term, item.Index) : own;
+                if (proposal is not null)
+                {
+                    proposal.Index = item.Index;
+                }
+
+                return item.Index;
+            }
+            catch (IOException e) when (isNoOp && LinuxError.IsNoSpace(e))
+            {
+                // Wait below, after releasing the gate.
+            }
+            finally
+            {
+                _writing.Release();
+            }
+
+            await _health.WaitUntilWritableAsync(cancellation);
+        }
     }
 
     private void Append(IReadOnlyList<LogItem> items)

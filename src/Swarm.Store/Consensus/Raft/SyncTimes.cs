@@ -6,7 +6,8 @@ namespace Swarm.Store.Consensus.Raft;
 /// <summary>Measures how long this manager's disk takes to sync. The answers to votes and appends wait for it.</summary>
 internal sealed class SyncTimes(TimeProvider time)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1),
+        Short = TimeSpan.FromMilliseconds(2);
 
     /// <summary>A probe follows a pause of this many syncs, so that it leaves most of a slow disk's time to others.</summary>
     private const int PauseFactor = 10;
@@ -16,6 +17,9 @@ internal sealed class SyncTimes(TimeProvider time)
 
     /// <summary>What a sync may take. The median is too low, because a throttled disk is quick after each pause.</summary>
     internal TimeSpan Usual => _samples.High;
+
+    /// <summary>Whether the last sync was so short that a thread of the pool may wait for the next one.</summary>
+    internal bool IsFast => _last.Duration < Short;
 
     internal void Record(long started)
     {
