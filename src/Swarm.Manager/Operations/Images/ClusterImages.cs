@@ -221,8 +221,9 @@ public sealed class ClusterImages(IObjectStore store, INodeWorkClient client, Ti
             return $"{silent} does not respond, and may have a newer image {tag}";
         }
 
-        var here = recorder?.Own.Find(tag).Reference ?? "";
-        var isOtherHere = meaning.Source != TagSource.Registry && here.Length > 0 && here != meaning.Image;
+        // Finding the image checks all its files, so the digest comes first.
+        var mayBeOther = meaning.Source != TagSource.Registry && recorder?.Own.OwnDigestOf(tag) != DataInventory.DigestOf(meaning.Image);
+        var isOtherHere = mayBeOther && recorder?.Own.Find(tag).Reference is [_, ..] here && here != meaning.Image;
         return isOtherHere
             ? $"{tag} means a later image, which another manager has. To go back to this one's, run `swarm tag {tag} {tag}` here"
             : null;
