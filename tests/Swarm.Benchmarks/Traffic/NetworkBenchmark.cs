@@ -11,7 +11,7 @@ namespace Swarm.Benchmarks.Traffic;
 internal sealed class NetworkBenchmark(Contender contender, LabApi lab, string folder)
 {
     private const string Encrypted = "encrypted overlay";
-    private const int StreamsPerRun = 30;
+    private const int TurnsPerRun = 30;
 
     private sealed record Entry(string What, string Subject, NetworkPath Path);
 
@@ -46,7 +46,7 @@ internal sealed class NetworkBenchmark(Contender contender, LabApi lab, string f
     private static async Task CompareAsync(Entry[] entries, int runs, Results results)
     {
         var rates = entries.ToDictionary(entry => entry, _ => new List<double>());
-        foreach (var entry in InTurns(entries, runs * StreamsPerRun))
+        foreach (var entry in InTurns(entries, runs * TurnsPerRun))
         {
             rates[entry].Add(await entry.Path.StreamAsync());
         }
@@ -56,7 +56,7 @@ internal sealed class NetworkBenchmark(Contender contender, LabApi lab, string f
             results.Add($"{entry.What}: one TCP stream", rates[entry], "Gbit/s", entry.Subject);
         }
 
-        foreach (var (what, subject, path) in InTurns(entries, runs))
+        foreach (var (what, subject, path) in InTurns(entries, runs * TurnsPerRun))
         {
             await path.MeasureRoundTripsAsync(what, subject, results);
         }

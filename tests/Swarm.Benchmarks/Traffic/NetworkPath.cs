@@ -14,7 +14,7 @@ internal sealed class NetworkPath(int clientPid, int serverPid, IPEndPoint targe
 
     private const int WriteBytes = 128 << 10;
     private static readonly TimeSpan StreamTime = TimeSpan.FromMilliseconds(250),
-        PingTime = TimeSpan.FromSeconds(1),
+        PingTime = TimeSpan.FromMilliseconds(100),
         PingInterval = TimeSpan.FromMilliseconds(2),
         ConnectLimit = TimeSpan.FromSeconds(10);
 
