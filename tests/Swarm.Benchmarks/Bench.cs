@@ -36,6 +36,10 @@ internal static class Bench
         return samples;
     }
 
+    /// <summary>Every other round runs backwards, so that no contender always follows the same load.</summary>
+    public static IEnumerable<T> InTurns<T>(T[] entries, int rounds) =>
+        Enumerable.Range(0, rounds).SelectMany(round => round % 2 == 0 ? entries : entries.Reverse());
+
     /// <summary>Runs a script whose $0 is a client of the lab. Returns the seconds that it took.</summary>
     public static async Task<double> ShellAsync(LabApi? lab, string client, string folder, string script)
     {

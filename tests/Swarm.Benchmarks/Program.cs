@@ -32,7 +32,7 @@ OrderedDictionary<string, Func<Task>> documented = new()
     ["containers"] = OnEach(ContainerBenchmark.MeasureAsync),
     ["node"] = OnEach(OneNodeBenchmark.MeasureAsync),
     ["services"] = OnEach(ServiceBenchmark.MeasureAsync),
-    ["writes"] = InTurns(contenders, WriteBenchmark.MeasureAsync),
+    ["writes"] = () => WriteBenchmark.MeasureAsync(contenders, runs, results),
     ["managers"] = InTurns(contenders.Where(one => one.IsSwarm), IdleManagerBenchmark.MeasureAsync),
     ["labs"] = InTurns(contenders.Where(one => one.IsSwarm), LabBenchmark.MeasureSmallAsync),
     ["stack"] = InTurns(contenders, StackBenchmark.MeasureAsync),

@@ -46,7 +46,7 @@ internal sealed class NetworkBenchmark(Contender contender, LabApi lab, string f
     private static async Task CompareAsync(Entry[] entries, int runs, Results results)
     {
         var rates = entries.ToDictionary(entry => entry, _ => new List<double>());
-        foreach (var entry in InTurns(entries, runs * TurnsPerRun))
+        foreach (var entry in Bench.InTurns(entries, runs * TurnsPerRun))
         {
             rates[entry].Add(await entry.Path.StreamAsync());
         }
@@ -56,15 +56,11 @@ internal sealed class NetworkBenchmark(Contender contender, LabApi lab, string f
             results.Add($"{entry.What}: one TCP stream", rates[entry], "Gbit/s", entry.Subject);
         }
 
-        foreach (var (what, subject, path) in InTurns(entries, runs * TurnsPerRun))
+        foreach (var (what, subject, path) in Bench.InTurns(entries, runs * TurnsPerRun))
         {
             await path.MeasureRoundTripsAsync(what, subject, results);
         }
     }
-
-    /// <summary>Every other round runs backwards, so that no contender always follows the same load.</summary>
-    private static IEnumerable<Entry> InTurns(Entry[] entries, int rounds) =>
-        Enumerable.Range(0, rounds).SelectMany(round => round % 2 == 0 ? entries : entries.Reverse());
 
     private async Task<List<Entry>> ConnectAsync(WireGuard? wireGuard)
     {
