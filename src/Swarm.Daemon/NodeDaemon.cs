@@ -28,12 +28,19 @@ namespace Swarm.Daemon;
 /// <summary>`swarm daemon`: creates and connects all components, and runs until it is asked to stop.</summary>
 public static partial class NodeDaemon
 {
+    /// <summary>
+    /// Threads that the pool creates without delay, besides one for each core. Preparing, starting and removing eight containers each
+    /// blocks as many in mounts and syncs. The pool would add only one or two a second, and heartbeats and votes would wait meanwhile.
+    /// </summary>
+    private const int BlockedThreads = 30;
+
     /// <summary>Maximum time for open requests to finish after a stop request.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
 
     public static async Task<int> RunAsync(DaemonOptions options, CancellationToken stop)
     {
         CreationMask.Reset();
+        ThreadPool.SetMinThreads(Environment.ProcessorCount + BlockedThreads, completionPortThreads: 1);
         var time = TimeProvider.System;
         var levels = new LogSwitch(options.Debug, options.LogLevel);
         using var loggers = DaemonLogging.Create(options, levels, time);

@@ -22,6 +22,8 @@ internal sealed class WaitsBenchmark(Contender contender, string client, LabApi 
 
     private bool IsOurClient => client == contender.Binary;
 
+    private string Subject => contender.IsSwarm && !IsOurClient ? $"{contender.Name} with docker's client" : contender.Name;
+
     /// <param name="others">The number of further services, which only run.</param>
     public static async Task MeasureAsync(Contender contender, int others, Results results)
     {
@@ -37,6 +39,7 @@ internal sealed class WaitsBenchmark(Contender contender, string client, LabApi 
     private async Task RunAsync(int others)
     {
         using var manager = lab.Connect("m1");
+        var firstTerm = contender.IsSwarm ? await Bench.TermAsync(lab) : 0;
         foreach (var batch in Enumerable.Range(0, others).Select(OtherService).Chunk(Batch))
         {
             await Task.WhenAll(batch.Select(spec => manager.CreateServiceAsync(spec, default)));
@@ -60,6 +63,11 @@ internal sealed class WaitsBenchmark(Contender contender, string client, LabApi 
         await MeasureLossAsync(manager, "a drain, until the checked service runs elsewhere", async node =>
             await ShellAsync($"$0 node update --availability drain {node}")
         );
+        if (contender.IsSwarm)
+        {
+            results.Add($"elections before the failover{size}", [await Bench.TermAsync(lab) - firstTerm], "", Subject);
+        }
+
         await MeasureLossAsync(manager, "a failover of the checked service", node => lab.KillAsync([node], daemonOnly: false, default));
         if (IsOurClient)
         {
@@ -117,11 +125,5 @@ internal sealed class WaitsBenchmark(Contender contender, string client, LabApi 
         );
     }
 
-    private void Add(string what, double seconds) =>
-        results.Add(
-            what + size,
-            [seconds],
-            "s",
-            contender.IsSwarm && !IsOurClient ? $"{contender.Name} with docker's client" : contender.Name
-        );
+    private void Add(string what, double seconds) => results.Add(what + size, [seconds], "s", Subject);
 }
