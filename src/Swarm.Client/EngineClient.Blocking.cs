@@ -30,11 +30,12 @@ public sealed partial class EngineClient
 
     private byte[] ReadBytes(string path)
     {
+        var sent = _version;
         try
         {
             return ReadBytesOnce(path);
         }
-        catch (EngineClientException e) when (TryChangeVersion(e))
+        catch (EngineClientException e) when (TryChangeVersion(e, sent))
         {
             return ReadBytesOnce(path);
         }

@@ -33,12 +33,13 @@ public sealed partial class EngineClient
             await PingAsync(cancellation);
         }
 
+        var sent = _version;
         T answer;
         try
         {
             answer = await send();
         }
-        catch (EngineClientException e) when (TryChangeVersion(e))
+        catch (EngineClientException e) when (TryChangeVersion(e, sent))
         {
             answer = await send();
         }
@@ -47,14 +48,13 @@ public sealed partial class EngineClient
         return answer;
     }
 
-    /// <summary>
-    /// Changes to the API version that the error names. Returns false if it names none, or the current one.
-    /// </summary>
-    private bool TryChangeVersion(EngineClientException error)
+    /// <summary>Changes to the API version that the error names. Returns false if it names none, or the one that was sent.</summary>
+    /// <param name="sent">The version of the refused request. A concurrent request may have changed the current one since.</param>
+    private bool TryChangeVersion(EngineClientException error, string sent)
     {
         var at = error.Message.IndexOf(SupportedVersion, StringComparison.Ordinal);
-        var version = at < 0 ? _version : error.Message[(at + SupportedVersion.Length)..].TrimEnd();
-        if (version == _version || !System.Version.TryParse(version, out _))
+        var version = at < 0 ? sent : error.Message[(at + SupportedVersion.Length)..].TrimEnd();
+        if (version == sent || !System.Version.TryParse(version, out _))
         {
             return false;
         }

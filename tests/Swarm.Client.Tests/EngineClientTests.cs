@@ -83,6 +83,33 @@ public sealed class EngineClientTests
     }
 
     [Fact]
+    public async Task Concurrent_first_requests_all_use_the_version_of_an_older_engine()
+    {
+        var (refused, both) = (0, new TaskCompletionSource());
+        await using var engine = await FakeEngine.StartAsync(async context =>
+        {
+            if (context.Request.Path.StartsWithSegments("/v1.44"))
+            {
+                await context.Response.WriteAsync("[]");
+                return;
+            }
+
+            if (Interlocked.Increment(ref refused) == 2)
+            {
+                both.SetResult();
+            }
+
+            await both.Task;
+            context.Response.StatusCode = 400;
+            await context.Response.WriteAsync("""{"message":"client version 1.51 is too new. Maximum supported API version is 1.44"}""");
+        });
+
+        var lists = await Task.WhenAll(engine.Client.NodesAsync(default), engine.Client.NodesAsync(default));
+
+        Assert.All(lists, Assert.Empty);
+    }
+
+    [Fact]
     public async Task Blocking_request_returns_a_large_response_or_the_engines_error()
     {
         var text = new string('x', 100_000);
