@@ -1,7 +1,5 @@
 using System.Diagnostics;
-using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Sockets;
 using System.Text;
 using Swarm.Registry;
 
@@ -37,7 +35,7 @@ public sealed class LocalRegistry : IAsyncDisposable
     {
         Requires.Programs("docker-registry", "skopeo");
         var folder = Directory.CreateTempSubdirectory("swarm-images-registry-").FullName;
-        var port = FreePort();
+        var port = FreePorts.Take();
         var auth = "";
         if (password)
         {
@@ -124,14 +122,6 @@ public sealed class LocalRegistry : IAsyncDisposable
         process.StandardOutput.ReadToEnd();
         process.WaitForExit();
         Assert.True(process.ExitCode == 0, $"skopeo {string.Join(' ', arguments)}: {error.Result}");
-    }
-
-    /// <summary>It does not listen, because a process that another test is starting would then keep the port in use.</summary>
-    public static int FreePort()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
 
     public async ValueTask DisposeAsync()

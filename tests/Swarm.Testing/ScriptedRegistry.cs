@@ -10,7 +10,7 @@ public sealed class ScriptedRegistry : IDisposable
 
     public ScriptedRegistry(Func<HttpListenerRequest, HttpListenerResponse, Task> respond)
     {
-        Host = $"127.0.0.1:{LocalRegistry.FreePort()}";
+        Host = $"127.0.0.1:{FreePorts.Take()}";
         _listener.Prefixes.Add($"http://{Host}/");
         _listener.Start();
         _ = ServeAsync(respond);
