@@ -8,9 +8,12 @@ internal sealed record DeadEndpoints(ImmutableHashSet<string> Tasks, ImmutableHa
 {
     internal static readonly DeadEndpoints None = new([], []);
 
+    /// <summary>The nodes that are down, and whose tasks do not answer either.</summary>
+    internal ImmutableHashSet<NetworkMember> Unreachable { get; init; } = [];
+
     /// <summary>
     /// Returns the table without these endpoints, and with those that an earlier call took out. As with a leader, a service keeps its
-    /// silent endpoints if it has no other.
+    /// silent endpoints if it has no other, unless they are unreachable.
     /// </summary>
     internal NetworkTable ApplyTo(NetworkTable table)
     {
@@ -20,12 +23,23 @@ internal sealed record DeadEndpoints(ImmutableHashSet<string> Tasks, ImmutableHa
             .Select(one => one.Value.ServiceId)
             .ToHashSet();
         var endpoints = table.Endpoints;
-        foreach (var (id, endpoint) in listed.Where(one => one.Value.ServiceId.Length > 0))
+        foreach (var (id, endpoint) in table.Endpoints.Where(one => one.Value.ServiceId.Length > 0))
         {
-            var isDead = Tasks.Contains(id) || (Nodes.Contains(endpoint.NodeId) && served.Contains(endpoint.ServiceId));
-            if (isDead != endpoint.IsAvoided)
+            var isListed = endpoint.IsServing || endpoint.IsAvoided;
+            var isUnreachable = endpoint.IsSilent && Unreachable.Contains(new(table.Network.Id, endpoint.NodeId));
+            var isDead = isUnreachable || Tasks.Contains(id) || (Nodes.Contains(endpoint.NodeId) && served.Contains(endpoint.ServiceId));
+            var (isServing, isAvoided) = (isListed && !isDead, isListed && isDead);
+            if (isAvoided != endpoint.IsAvoided || isUnreachable != endpoint.IsUnreachable)
             {
-                endpoints = endpoints.SetItem(id, endpoint with { IsServing = !isDead, IsAvoided = isDead });
+                endpoints = endpoints.SetItem(
+                    id,
+                    endpoint with
+                    {
+                        IsServing = isServing,
+                        IsAvoided = isAvoided,
+                        IsUnreachable = isUnreachable,
+                    }
+                );
             }
         }
 

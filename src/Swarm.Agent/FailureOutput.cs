@@ -24,7 +24,7 @@ internal static class FailureOutput
 
         if (task.Spec.Container.Secrets.IsEmpty)
         {
-            return Shorten(output);
+            return Shorten(TerminalText.Visible(output));
         }
 
         // No masking finds every form in which a program prints a secret. The files of a project are sent as secrets too.
@@ -39,7 +39,7 @@ internal static class FailureOutput
         }
 
         // No log has the output of a health check, so it is masked like that of a failed job.
-        return Shorten(SecretValues.Mask(output, ProjectLabels.ValuesToMask(secrets)));
+        return Shorten(TerminalText.Visible(output, text => SecretValues.Mask(text, ProjectLabels.ValuesToMask(secrets))));
     }
 
     private static string Shorten(string output)

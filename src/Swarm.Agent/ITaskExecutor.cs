@@ -90,10 +90,13 @@ public interface ITaskExecutor
 /// <param name="Exit">The result, if the container has exited.</param>
 public sealed record RecoveredTask(string TaskId, bool Running, ContainerStatus? Container, TaskExit? Exit);
 
-/// <param name="IsExitUnknown">Whether the exit was not observed because the node restarted.</param>
+/// <param name="IsExitUnknown">Whether the node and not the program has ended the task: it restarted, or the lease ran out.</param>
 public sealed record TaskExit(ContainerStatus Container, string Error, bool IsExitUnknown = false)
 {
     public TaskObstacle Obstacle { get; init; }
+
+    /// <summary>The leader counts on the end of that lease, so only it may start the task again.</summary>
+    public bool HadLease { get; init; }
 
     public bool Succeeded => Container.ExitCode == 0 && Error.Length == 0;
 }

@@ -96,41 +96,17 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
     }
 
     /// <summary>Completes when the leader has taken a task out of service, and this node has applied that.</summary>
-    internal async Task WaitForWithdrawalAsync(string taskId, CancellationToken cancellation)
-    {
-        while (true)
-        {
-            Latch next;
-            lock (_lock)
-            {
-                if (!IsListed(networks.Tables, taskId))
-                {
-                    return;
-                }
+    internal Task WaitForWithdrawalAsync(string taskId, CancellationToken cancellation) =>
+        WaitUntilAsync(() => !IsListed(networks.Tables, taskId), cancellation);
 
-                next = _next;
-            }
-
-            await next.WaitAsync(cancellation);
-        }
-    }
+    internal Task WaitForSilentTaskAsync(CancellationToken cancellation) =>
+        WaitUntilAsync(() => networks.Tables.Values.Any(table => table.Endpoints.Values.Any(one => one.IsSilent)), cancellation);
 
     /// <summary>Replaces the nodes whose tasks get no requests from this one.</summary>
-    internal void AvoidNodes(ImmutableHashSet<string> nodeIds)
-    {
-        bool matters;
-        lock (_lock)
-        {
-            // The tables of an earlier daemon may still avoid other nodes.
-            matters = !_dead.Nodes.SetEquals(nodeIds) || networks.Tables.Values.Any(table => !ReferenceEquals(_dead.ApplyTo(table), table));
-            _dead = _dead with { Nodes = nodeIds };
-        }
+    internal void AvoidNodes(ImmutableHashSet<string> nodeIds) => Change(dead => dead with { Nodes = nodeIds });
 
-        if (matters)
-        {
-            _wantedChanged.Set();
-        }
-    }
+    /// <summary>Replaces the nodes whose tasks are gone for this one.</summary>
+    internal void SetUnreachable(ImmutableHashSet<NetworkMember> members) => Change(dead => dead with { Unreachable = members });
 
     /// <summary>Applies the assigned networks until cancelled.</summary>
     internal async Task RunAsync(ConditionBoard conditions, CancellationToken daemonStopping)
@@ -251,12 +227,39 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
         }
 
         _wantedChanged.Set();
+        await WaitUntilAsync(() => _left, cancellation);
+    }
+
+    private static bool IsListed(ImmutableDictionary<string, NetworkTable> tables, string taskId) =>
+        tables.Values.Any(table => table.Endpoints.GetValueOrDefault(taskId) is { IsServing: true } or { IsAvoided: true });
+
+    private void Change(Func<DeadEndpoints, DeadEndpoints> change)
+    {
+        bool matters;
+        lock (_lock)
+        {
+            // The tables of an earlier daemon may still avoid other nodes.
+            var next = change(_dead);
+            var hasChanged = !_dead.Nodes.SetEquals(next.Nodes) || !_dead.Unreachable.SetEquals(next.Unreachable);
+            matters = hasChanged || networks.Tables.Values.Any(table => !ReferenceEquals(_dead.ApplyTo(table), table));
+            _dead = next;
+        }
+
+        if (matters)
+        {
+            _wantedChanged.Set();
+        }
+    }
+
+    /// <param name="holds">Is called under the lock, at once and after each attempt to apply the networks.</param>
+    private async Task WaitUntilAsync(Func<bool> holds, CancellationToken cancellation)
+    {
         while (true)
         {
             Latch next;
             lock (_lock)
             {
-                if (_left)
+                if (holds())
                 {
                     return;
                 }
@@ -267,9 +270,6 @@ internal sealed partial class NetworkApplier(string nodeId, INodeNetworks networ
             await next.WaitAsync(cancellation);
         }
     }
-
-    private static bool IsListed(ImmutableDictionary<string, NetworkTable> tables, string taskId) =>
-        tables.Values.Any(table => table.Endpoints.GetValueOrDefault(taskId) is { IsServing: true } or { IsAvoided: true });
 
     private async Task<bool> ApplyAsync(ConditionBoard conditions, CancellationToken daemonStopping)
     {

@@ -50,6 +50,7 @@ public sealed partial class NodeAgent(
     private volatile string _lastError = "no manager has accepted it yet";
     private volatile bool _isClone;
     private TaskTable? _tasks;
+    private LeaseKeeper? _leases;
     private volatile TaskCompletionSource _restart = new();
 
     /// <summary>Reports the node's certificate to the managers; <c>null</c> if it is not reported.</summary>
@@ -79,6 +80,9 @@ public sealed partial class NodeAgent(
     /// <summary>Returns <see cref="HeartbeatRequest.Writes"/>, as the same instance while they stay the same.</summary>
     public Func<ImmutableArray<VolumeWrite>> VolumeWrites { get; init; } = () => [];
 
+    /// <summary>Without it, the node confirms no lease, so its volumes never switch by themselves.</summary>
+    public ITaskLeases? Leases { get; init; }
+
     public bool HasSession => _contact.AloneFor is null;
 
     /// <summary>Why the node has no session, or empty if it has one or has only just lost it.</summary>
@@ -103,6 +107,8 @@ public sealed partial class NodeAgent(
     /// <summary>Runs until cancelled. Returns when all workers have stopped.</summary>
     public async Task RunAsync(CancellationToken daemonStopping)
     {
+        var conditions = Conditions.OpenSection();
+        _leases = Leases is null ? null : new LeaseKeeper(Leases, conditions);
         var context = new TaskWorkerContext(
             executor,
             journal,
@@ -113,7 +119,8 @@ public sealed partial class NodeAgent(
             loggers.CreateLogger<TaskWorker>()
         )
         {
-            Conditions = Conditions.OpenSection(),
+            Conditions = conditions,
+            Leases = _leases,
             Contact = WorksAlone ? _contact : null,
         };
         var tasks = new TaskTable(context, loggers.CreateLogger<TaskTable>());
@@ -152,6 +159,12 @@ public sealed partial class NodeAgent(
     /// <inheritdoc cref="PeerWatch"/>
     public Task WatchPeersAsync(Func<CancellationToken, Task<ImmutableHashSet<string>>> findSilent, CancellationToken cancellation) =>
         new PeerWatch(_contact, _networks, findSilent, time).RunAsync(cancellation);
+
+    /// <inheritdoc cref="SilentTaskWatch"/>
+    public Task WatchSilentTasksAsync(
+        Func<CancellationToken, Task<ImmutableHashSet<NetworkMember>>> findUnreachable,
+        CancellationToken cancellation
+    ) => new SilentTaskWatch(_networks, findUnreachable, time).RunAsync(cancellation);
 
     /// <summary>Ends the current session, so that the next one reports the complete state of this node.</summary>
     public void RestartSession() => _restart.TrySetResult();
@@ -353,14 +366,16 @@ public sealed partial class NodeAgent(
                 BusyTasks = Proxy?.BusyTasks ?? [],
                 HasLeftFront = Proxy?.HasLeftFront == true,
                 UncertifiedHosts = Proxy?.TakeUncertifiedHosts() ?? [],
+                Leases = _leases?.Held ?? [],
 
                 // Such tasks are conditions, so the others need not be searched at every heartbeat.
                 UnknownBinds = conditions.Any(one => one.Topic == TaskWorker.UnknownTopic) ? [.. _tasks!.UnknownBinds] : [],
             };
-            var sent = time.GetTimestamp();
+            var (sent, askedAt) = (time.GetTimestamp(), Leases?.Now ?? TimeSpan.Zero);
             try
             {
                 response = await client.HeartbeatAsync(volumes.AddTo(request), call.Token);
+                _leases?.Take(response.Leases, askedAt);
                 volumes.Take(response, session);
                 (reported, known, sentVolumes, sentWrites) = (tls, conditions, local, writes);
             }

@@ -4,13 +4,13 @@ namespace Swarm.Agent;
 internal sealed class RankedSemaphore(int width)
 {
     private readonly Lock _lock = new();
-    private readonly PriorityQueue<TaskCompletionSource, (ulong Rank, long Arrival)> _waiting = new();
+    private readonly PriorityQueue<TaskCompletionSource, (int Rank, long Arrival)> _waiting = new();
     private int _free = width;
     private long _arrivals;
 
     internal ValueTask<Slot> EnterAsync(CancellationToken cancellation) => EnterAsync(rank: 0, cancellation);
 
-    internal async ValueTask<Slot> EnterAsync(ulong rank, CancellationToken cancellation)
+    internal async ValueTask<Slot> EnterAsync(int rank, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
         var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -77,6 +77,8 @@ internal sealed class SecretStore
 
                 if (_isComplete)
                 {
+                    // The leader sends no values for a task that it has already told to stop.
+                    cancellation.ThrowIfCancellationRequested();
                     throw new TaskRejectedException(missing);
                 }
 

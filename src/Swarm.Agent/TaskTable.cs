@@ -140,7 +140,7 @@ internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logge
         context.Secrets.Apply(assignments);
         var kept = assignments.Tasks.Select(task => Merge(task) with { Recoveries = recoveries }).ToList();
         var refusal = Keep(kept);
-        foreach (var task in kept)
+        foreach (var (index, task) in kept.Index())
         {
             if (Find(task.Id) is { } worker)
             {
@@ -148,7 +148,7 @@ internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logge
             }
             else
             {
-                Begin(task, daemonStopping, refusal);
+                Begin(task, daemonStopping, refusal, assignments.Ranks.IsDefaultOrEmpty ? 0 : assignments.Ranks[index]);
             }
         }
 
@@ -226,10 +226,10 @@ internal sealed partial class TaskTable(TaskWorkerContext context, ILogger logge
     /// <param name="refusal">
     /// Why a task that has not started yet must be rejected, or <c>null</c> if it may start.
     /// </param>
-    private void Begin(SwarmTask task, CancellationToken daemonStopping, string? refusal = null)
+    private void Begin(SwarmTask task, CancellationToken daemonStopping, string? refusal = null, int rank = 0)
     {
         _found.Remove(task.Id, out var found);
-        var worker = new TaskWorker(task, found, context) { Refusal = refusal };
+        var worker = new TaskWorker(task, found, context) { Refusal = refusal, Rank = rank };
         lock (_lock)
         {
             _workers[task.Id] = worker;

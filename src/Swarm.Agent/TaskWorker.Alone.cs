@@ -40,17 +40,19 @@ internal sealed partial class TaskWorker
 
     /// <summary>
     /// A leader that this node does not reach may have replaced the task. So a job must not run again, nor a task with a named volume of
-    /// its own, nor one that ended with its machine.
+    /// its own or a lease, nor one that ended with its machine.
     /// </summary>
     private bool TryCountRestart(TaskExit exit)
     {
         var policy = _task.Spec.Restart;
         var isWanted = policy.Condition == RestartCondition.Any || (policy.Condition == RestartCondition.OnFailure && !exit.Succeeded);
+        var hasLease = exit.HadLease || _context.Leases?.MayHaveLease(_task.Id) == true;
         if (
             !isWanted
             || _isUnknown
             || policy.Delay > MaxDelay
             || exit.IsExitUnknown
+            || hasLease
             || _task.JobIteration is not null
             || _task.ExclusiveVolumes.Except(KeptVolumes.Parse(_task.InheritedVolumes).Select(volume => volume.Name)).Any()
         )

@@ -52,8 +52,8 @@ internal sealed partial class TaskWorker
     /// <summary>Whether the task has been told to stop, or has ended.</summary>
     internal bool IsEnding => IsToldToStop || _task.Status.State.IsTerminal();
 
-    /// <summary>Its place among the tasks that wait to start. A single replica comes first, because nothing else serves.</summary>
-    private ulong Rank => _task.IsSingle ? 0 : _task.Slot;
+    /// <summary>Its place among the tasks that wait to start, from <see cref="Rpc.Dispatch.Assignments.Ranks"/>.</summary>
+    internal int Rank { private get; init; }
 
     /// <summary>Completes when the task has its final state and its container has stopped.</summary>
     internal Task EndedAsync(CancellationToken cancellation) => _ended.WaitAsync(cancellation);

@@ -28,6 +28,8 @@ internal sealed record TaskWorkerContext(
     /// <summary><c>null</c> if the node does nothing without a leader.</summary>
     internal LeaderContact? Contact { get; init; }
 
+    internal LeaseKeeper? Leases { get; init; }
+
     internal VolumeTurns Volumes { get; } = new();
 
     internal PortTurns Ports { get; } = new();

@@ -206,9 +206,18 @@ internal sealed partial class StageBuilder
 
         var reference = ImageReference.Parse(name).WithDefaultTag();
         var auth = await _build.Options.RegistryAuth(reference.Host, cancellation);
-        return _platform is null or { IsOwn: true }
-            ? await Images.PullAsync(reference.Canonical, auth, ReportPull, cancellation)
-            : await Images.PullForeignAsync(reference, _platform, acceptsOther: IsBuildKit, auth, ReportPull, cancellation);
+        try
+        {
+            var pull = _platform is null or { IsOwn: true }
+                ? Images.PullAsync(reference.Canonical, auth, ReportPull, cancellation)
+                : Images.PullForeignAsync(reference, _platform, acceptsOther: IsBuildKit, auth, ReportPull, cancellation);
+            return await pull;
+        }
+        catch (EngineException e) when (IsBuildKit)
+        {
+            // The step's line may show only a variable. A lab also reads the name from these words of BuildKit.
+            throw new EngineException(e.Status, $"failed to resolve source metadata for {reference.Canonical}: {e.Message}", e);
+        }
 
         void ReportPull(PullProgress progress)
         {

@@ -29,6 +29,7 @@ using Swarm.Networking.Bridge;
 using Swarm.Networking.Floating;
 using Swarm.Networking.Ipam;
 using Swarm.Networking.Overlay;
+using Swarm.Networking.Sandboxes;
 using Swarm.Proxy;
 using Swarm.Registry;
 using Swarm.RegistryServer.Content;
@@ -103,7 +104,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
     {
         var options = configuration.Now;
         var id = EngineId(options.DataRoot);
-        var facts = HostFacts.Read();
+        var facts = EngineDescription.ReadHost();
         var cgroups = CgroupLayout.Detect();
         var runtimes = new RuntimeCatalog(options.DefaultRuntime, options.Runtimes) { IsWithoutCgroups = cgroups.IsReadOnly };
         RuntimeThread.ShareFolders(cgroups, runtimes.HasCrun, [options.DataRoot, options.ExecRoot]);
@@ -249,6 +250,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                     Conditions = conditions,
                 },
                 Conditions = conditions,
+                Leases = new TaskLeases(containers),
                 Floating = floating,
                 WebProxy = options.Registry.Proxies.Proxy,
                 Images = images,
@@ -260,7 +262,11 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
                     time
                 ),
                 Containers = containers.Networking,
-                Upkeep = new NodeUpkeep(clusterFolder, taskImages, probe, time),
+                Upkeep = new NodeUpkeep(clusterFolder, taskImages, probe, time)
+                {
+                    SilentTasks = new SilentTaskProbe(bridge, new IngressSockets(bridgeName), time),
+                    Floating = new FloatingConnections(floating, probe, time),
+                },
                 Traffic = traffic,
                 Audit = audit,
                 Monitoring = new NodeMonitoring(options.Metrics is not null, conditions, time, loggers),
@@ -349,6 +355,7 @@ internal sealed class LocalEngine : ISystemInfo, IAsyncDisposable
             DataRoot = options.DataRoot,
             ExecRoot = options.ExecRoot,
             CgroupParent = "/" + options.CgroupParent,
+            SharesMachine = NodeEnvironment.Current is not null,
             Runtimes = runtimes,
             Defaults = options.Containers,
             ShimCommand = ShimCommand(),

@@ -19,6 +19,7 @@ public static unsafe partial class ChildProcess
     private const int PrctlSetChildSubreaper = 36,
         PrctlSetName = 15,
         WaitNoHang = 1,
+        SystemCallPidfdSendSignal = 424,
         SystemCallPidfdOpen = 434;
     private const int LowestSafeDescriptor = 32;
 
@@ -204,6 +205,9 @@ public static unsafe partial class ChildProcess
         return fd >= 0 ? fd : -Marshal.GetLastPInvokeError();
     }
 
+    /// <summary>Sends a signal through a descriptor of <see cref="OpenPidfd"/>. Returns false if the process has ended.</summary>
+    public static bool SignalThrough(int pidfd, int signal) => syscall(SystemCallPidfdSendSignal, pidfd, signal, 0, 0) == 0;
+
     /// <summary>Returns the session of a process that has not been reaped, or -1: getsid(2).</summary>
     [LibraryImport("libc", EntryPoint = "getsid")]
     public static partial int SessionOf(int pid);
@@ -308,6 +312,9 @@ public static unsafe partial class ChildProcess
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial nint syscall(nint number, nint a, nint b);
+
+    [LibraryImport("libc")]
+    private static partial nint syscall(nint number, nint a, nint b, nint c, nint d);
 
     /// <summary>A null-terminated char*[] in native memory.</summary>
     private readonly ref struct StringVector : IDisposable

@@ -45,6 +45,13 @@ public static partial class FileDescriptors
         return fd >= 0 ? fd : throw LinuxError.Last("open " + path);
     }
 
+    /// <summary>Opens a file for reading, and leaves it open across execve(2).</summary>
+    public static int OpenInherited(string path)
+    {
+        var fd = open(path, ReadOnly, 0);
+        return fd >= 0 ? fd : throw LinuxError.Last("open " + path);
+    }
+
     /// <summary>Returns the number of bytes read, 0 at the end of the file, or the negative errno.</summary>
     public static unsafe int Read(int fd, Span<byte> buffer)
     {

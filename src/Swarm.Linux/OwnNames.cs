@@ -11,6 +11,9 @@ public static partial class OwnNames
     /// <summary>A file in the exec root, by which a lab says that the next SIGTERM is the shutdown of all its machines.</summary>
     public const string ShutdownNotice = "shutting-down";
 
+    /// <summary>The file that identifies a manager's log. A lab deletes it when it restores all managers.</summary>
+    public const string LogIdentity = "log-identity";
+
     private const string Unique = "[0-9a-f]{32}",
         Hash = "[0-9a-f]{64}",
         ClusterId = "[0-9a-z]{25}";

@@ -24,7 +24,7 @@ public static class TcpDialer
             return await AttemptAsync(address, port, cancellation);
         }
 
-        return await ConnectAsync(await Dns.GetHostAddressesAsync(host, cancellation), port, cancellation);
+        return await ConnectAsync(await HostNames.ResolveAsync(host, cancellation), port, cancellation);
     }
 
     /// <param name="addresses">In the order of preference.</param>

@@ -2,7 +2,8 @@ namespace Swarm.Model;
 
 /// <summary>
 /// Reads from a network's table which tasks are gone, so that their connections must end. The sockets of containers, the published ports
-/// and the proxy all follow this. A task is gone when it has left the table, when it is replaced, and when its node is lost.
+/// and the proxy all follow this. A task is gone when it has left the table, is replaced, or cannot be reached from this node. One that
+/// the nodes do not probe is also gone when its node is lost.
 /// </summary>
 public static class GoneTasks
 {
@@ -27,6 +28,7 @@ public static class GoneTasks
             {
                 null => !old.Value.KeepsConnections,
                 { KeepsConnections: true } => false,
+                { IsSilent: true } endpoint => endpoint.IsUnreachable && !old.Value.IsUnreachable,
                 var endpoint when old.Value.KeepsConnections => endpoint.IsReplaced || areLost.Contains(endpoint.NodeId),
                 { IsReplaced: true } when !old.Value.IsReplaced => true,
                 var endpoint => areLost.Contains(endpoint.NodeId) && !wereLost.Contains(endpoint.NodeId),

@@ -86,7 +86,18 @@ public sealed record NetworkEndpoint : VersionedRecord
     /// <summary>Whether its service has switched off the aborts of connections with <see cref="ConnectionsLabel"/>.</summary>
     [Key(8)]
     public bool KeepsConnections { get; init; }
+
+    /// <summary>Whether its node is down, and each other node must find out for itself whether the task is dead.</summary>
+    [Key(9)]
+    public bool IsSilent { get; init; }
+
+    /// <summary>Whether it is silent, and does not answer this node. Never set by a manager.</summary>
+    [Key(10)]
+    public bool IsUnreachable { get; init; }
 }
+
+/// <summary>A node on one of its networks.</summary>
+public sealed record NetworkMember(string NetworkId, string NodeId);
 
 /// <summary>A service on a network.</summary>
 [MessagePackObject]

@@ -91,6 +91,13 @@ public sealed record ServiceVolume : VersionedRecord, IStoreObject
     [Key(21)]
     public string ArrivalNodeId { get; init; } = "";
 
+    [Key(22)]
+    public VolumeLease? Lease { get; init; }
+
+    /// <summary>What the last automatic switch has given up, while the copy with those writes exists.</summary>
+    [Key(23)]
+    public VolumeLoss? Loss { get; init; }
+
     /// <summary>The data, unless a failover or an earlier version has given the volume another node since.</summary>
     [IgnoreMember]
     public VolumeData? Identity => Data?.NodeId == NodeId ? Data : null;
@@ -152,7 +159,7 @@ public enum VolumeMoveCause : byte
     Placement = 0,
     Request = 1,
 
-    /// <summary>An operator supplies the new copy, and nothing is read from the volume's node.</summary>
+    /// <summary>An operator or an automatic switch chooses the new copy, and nothing is read from the volume's node.</summary>
     Replacement = 2,
 }
 
@@ -185,6 +192,10 @@ public sealed record VolumeMove : VersionedRecord
     /// <summary>The identity of the data that a replacement brings. Empty if it is new.</summary>
     [Key(6)]
     public string DataId { get; init; } = "";
+
+    /// <summary>Set if the replacement is an automatic switch to the standby.</summary>
+    [Key(7)]
+    public VolumeLoss? Loss { get; init; }
 }
 
 [MessagePackObject]

@@ -3,8 +3,36 @@ namespace Swarm.Model;
 /// <summary>Suggests corrections for mistyped words.</summary>
 public static class Suggestions
 {
-    /// <summary>Returns the nearest candidate within two edits, or `null`.</summary>
+    /// <summary>Words that other tools, or other commands of ours, use for the same thing.</summary>
+    private static readonly string[][] Synonyms =
+    [
+        ["ls", "list"],
+        ["resume", "unpause"],
+        ["proxy", "site", "sites"],
+        ["raft", "consensus"],
+        ["up", "create"],
+        ["down", "delete", "destroy"],
+        ["rm", "remove", "delete"],
+        ["shell", "exec", "ssh"],
+        ["status", "ps"],
+        ["create", "save"],
+        ["restore", "revert"],
+        ["partition", "isolate"],
+        ["powercut", "power-cut"],
+        ["fill", "disk-full"],
+        ["throttle", "disk-slow"],
+        ["kill-daemon", "kill --daemon-only"],
+    ];
+
+    /// <summary>Returns a synonym among the candidates, or else the nearest one within two edits, or `null`.</summary>
     public static string? Nearest(string word, IEnumerable<string> candidates)
+    {
+        List<string> known = [.. candidates];
+        var synonyms = Synonyms.Where(group => group.Contains(word)).SelectMany(group => group);
+        return synonyms.FirstOrDefault(synonym => known.Contains(synonym.Split(' ')[0])) ?? Closest(word, known);
+    }
+
+    private static string? Closest(string word, IEnumerable<string> candidates)
     {
         var limit = word.Length <= 3 ? 1 : 2;
         return candidates

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Spectre.Console.Ansi;
 
 namespace Swarm.Model;
 
@@ -39,6 +40,46 @@ public static class TerminalText
         return string.Concat(text.Replace("\r\n", "\n", StringComparison.Ordinal).Select(letter => Acts(letter) ? ' ' : letter));
 
         static bool Acts(char letter) => char.IsControl(letter) && letter is not ('\n' or '\t');
+    }
+
+    /// <summary>
+    /// Returns the text that a terminal shows of a program's output, without its escape sequences. Nothing but a backspace erases, so a
+    /// carriage return within a line becomes a space.
+    /// </summary>
+    public static string Visible(string output) => string.Join('\n', output.TrimEnd('\r', '\n').Split('\n').Select(VisibleLine));
+
+    /// <summary>Masks twice, because a colour code may stand within a secret, and a secret may have control characters itself.</summary>
+    public static string Visible(string output, Func<string, string> mask) => mask(Visible(mask(output)));
+
+    /// <summary>Each line has its own parser, so that an unfinished sequence does not swallow the next ones.</summary>
+    private static string VisibleLine(string line)
+    {
+        if (!line.Any(char.IsControl))
+        {
+            return line;
+        }
+
+        List<Rune> shown = [];
+        var parser = new AnsiParser(Show, AnsiParserMode.Output);
+        parser.Next(line.TrimEnd('\r'));
+        parser.Flush();
+        return string.Concat(shown);
+
+        void Show(AnsiToken token)
+        {
+            switch (token)
+            {
+                case AnsiToken.Print letter:
+                    shown.Add(new Rune(letter.Codepoint));
+                    break;
+                case AnsiToken.Execute { Function: '\t' or '\r' } space:
+                    shown.Add(new Rune(space.Function == '\t' ? '\t' : ' '));
+                    break;
+                case AnsiToken.Execute { Function: '\b' } when shown.Count > 0:
+                    shown.RemoveAt(shown.Count - 1);
+                    break;
+            }
+        }
     }
 
     /// <summary>Returns the number of columns that a text takes: two for a wide character, and none for a combining one.</summary>

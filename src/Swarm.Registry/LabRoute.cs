@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using Swarm.Linux;
 
 namespace Swarm.Registry;
 
@@ -28,7 +29,7 @@ public sealed record LabRoute(string Lab, IPNetwork Network, string? Socket)
         try
         {
             // getaddrinfo(3) ignores the token.
-            var addresses = await Dns.GetHostAddressesAsync(registry.IdnHost, both.Token).WaitAsync(both.Token);
+            var addresses = await HostNames.ResolveAsync(registry.IdnHost, both.Token).WaitAsync(both.Token);
             if (addresses.Any(Network.Contains))
             {
                 return true;

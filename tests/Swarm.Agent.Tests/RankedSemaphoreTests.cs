@@ -16,7 +16,7 @@ public sealed class RankedSemaphoreTests
 
         Assert.Equal(["a", "b", "c", "d", "e"], entered);
 
-        async Task PassAsync(string name, ulong rank)
+        async Task PassAsync(string name, int rank)
         {
             using var slot = await _semaphore.EnterAsync(rank, default);
             entered.Add(name);

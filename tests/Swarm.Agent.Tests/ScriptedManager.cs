@@ -65,7 +65,9 @@ internal sealed class ScriptedManager : IDispatcherClient
     public Model.TaskStatus? LastOf(string task) => Reported.LastOrDefault(one => one.TaskId == task)?.Status;
 
     /// <summary>Assigns the tasks, or updates them.</summary>
-    public void Assign(params SwarmTask[] tasks)
+    public void Assign(params SwarmTask[] tasks) => Assign(rank: 0, tasks);
+
+    public void Assign(int rank, params SwarmTask[] tasks)
     {
         lock (_lock)
         {
@@ -74,7 +76,7 @@ internal sealed class ScriptedManager : IDispatcherClient
                 _tasks[task.Id] = task;
             }
 
-            _session?.Writer.TryWrite(new Assignments { Tasks = [.. tasks] });
+            _session?.Writer.TryWrite(new Assignments { Tasks = [.. tasks], Ranks = [.. tasks.Select(_ => rank)] });
         }
     }
 

@@ -139,17 +139,16 @@ public sealed class TaskLifeTests : IAsyncLifetime
         Assert.Equal(TaskWorkerContext.Width, _node.Containers.MostPreparing);
     }
 
-    [Theory]
-    [InlineData(1, true, 1)]
-    [InlineData(2, false, 3)]
-    public async Task A_single_replica_or_a_lower_slot_starts_before_tasks_that_have_waited_longer(ulong slot, bool isSingle, ulong others)
+    [Fact]
+    public async Task A_task_with_a_lower_rank_starts_before_tasks_that_have_waited_longer()
     {
         _node.Containers.Pulls = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        SwarmTask[] many = [.. Enumerable.Range(0, 40).Select(i => AgentNode.Assigned($"t{i:00}") with { Slot = others })];
-        _node.Manager.Assign(many);
+        SwarmTask[] many = [.. Enumerable.Range(0, 40).Select(i => AgentNode.Assigned($"t{i:00}"))];
         _node.Start();
+        await _node.Agent.Registered;
+        _node.Manager.Assign(rank: 3, many);
         await Task.WhenAll(many.Select(task => _node.ReachesAsync(task.Id, TaskState.Preparing)));
-        _node.Manager.Assign(AgentNode.Assigned("urgent") with { Slot = slot, IsSingle = isSingle });
+        _node.Manager.Assign(rank: 2, AgentNode.Assigned("urgent"));
         await _node.ReachesAsync("urgent", TaskState.Preparing);
 
         // Each task that gives up its preparation makes room for one of the 33 that wait.

@@ -111,6 +111,26 @@ public sealed class WithoutLeaderTests : IAsyncLifetime
         Assert.True(Codec.AreEqual(table, DeadEndpoints.None.ApplyTo(filtered)));
     }
 
+    [Fact]
+    public void The_last_task_of_a_service_is_gone_only_on_the_network_on_which_it_cannot_be_reached()
+    {
+        var endpoint = new NetworkEndpoint
+        {
+            ServiceId = "db",
+            NodeId = "silent",
+            IsServing = true,
+            IsSilent = true,
+        };
+        var table = new NetworkTable { Network = new() { Id = "back" } };
+        table = table with { Endpoints = table.Endpoints.Add("db.1", endpoint) };
+
+        var without = (DeadEndpoints.None with { Unreachable = [new("back", "silent")] }).ApplyTo(table);
+
+        Assert.Equal((false, "db.1"), (without.Endpoints["db.1"].IsServing, GoneTasks.Between(table, without, "own").Single().Key));
+        Assert.Same(table, (DeadEndpoints.None with { Unreachable = [new("front", "silent")] }).ApplyTo(table));
+        Assert.True(Codec.AreEqual(table, DeadEndpoints.None.ApplyTo(without)));
+    }
+
     private async Task CrashAloneAsync(params SwarmTask[] tasks)
     {
         _node.Manager.Assign(tasks);

@@ -149,6 +149,10 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     [InlineData(2684)]
     public void Previously_failing_seeds_with_scarce_room_succeed(int seed) => Simulate(seed, Scenario.Room);
 
+    /// <summary>Tasks that arrived with their order to stop were rejected for lack of secrets, so a rebalance avoided their node.</summary>
+    [Fact]
+    public void A_previously_failing_seed_with_stacks_succeeds() => Simulate(45, Scenario.Stacks);
+
     [Fact]
     public void A_seed_replays_exactly() => Assert.Equal(Simulate(7), Simulate(7));
 

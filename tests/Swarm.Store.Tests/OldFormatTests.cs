@@ -162,6 +162,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("placements.snapshot"))), GoldenPlacements.All);
 
     [Fact]
+    public void Record_of_the_first_lease_and_automatic_switch_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("leases.snapshot"))), GoldenLeases.All);
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");

@@ -1,5 +1,6 @@
 using DotNext.Net.Cluster;
 using DotNext.Net.Cluster.Consensus.Raft;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Swarm.Store.Consensus;
 using Swarm.Store.Consensus.Raft;
@@ -219,7 +220,17 @@ public sealed class PeerGuardTests
     private static RaftPeer Peer(string nodeId, RaftPeer.Shared shared) => new(nodeId, shared);
 
     private RaftPeer.Shared Shared(IPeerTransport transport, bool abstains = false) =>
-        new(new RaftLimits(_options), transport, _time, _matches, _ => null, _ => false, new Ballot(() => 3), () => abstains, () => { });
+        new(
+            new RaftLimits(_options),
+            transport,
+            _time,
+            _matches,
+            _ => null,
+            _ => false,
+            new Ballot(() => 3, new("a", _time, NullLogger.Instance)),
+            () => abstains,
+            () => { }
+        );
 
     private sealed class Unresponsive : IPeerTransport
     {

@@ -4,12 +4,20 @@ using Swarm.Api.Daemon;
 using Swarm.Daemon.Options;
 using Swarm.Linux;
 using Swarm.Model;
+using Swarm.Networking.Sandboxes;
 
 namespace Swarm.Daemon.Host;
 
 /// <summary>Describes this node's machine and engine to its managers.</summary>
 internal static class EngineDescription
 {
+    /// <summary>Returns the facts of the machine, with the size that a lab has given this node.</summary>
+    internal static HostFacts ReadHost()
+    {
+        var (host, node) = (HostFacts.Read(), NodeEnvironment.Current);
+        return host with { Cpus = node?.Cpus ?? host.Cpus, MemoryBytes = node?.MemoryBytes ?? host.MemoryBytes };
+    }
+
     internal static NodeDescription Of(HostFacts host, DaemonOptions options) =>
         new()
         {
@@ -17,7 +25,7 @@ internal static class EngineDescription
             Platform = new Platform { Architecture = host.Machine, Os = "linux" },
             Resources = new Resources
             {
-                NanoCpus = host.Cpus * 1_000_000_000L,
+                NanoCpus = (long)Math.Round(host.Cpus * 1e9),
                 MemoryBytes = host.MemoryBytes,
                 Generic = GenericResources(options.GenericResources),
             },

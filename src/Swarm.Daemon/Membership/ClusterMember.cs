@@ -254,6 +254,7 @@ internal sealed partial class ClusterMember : IAsyncDisposable
             Tls = _tls,
             Instance = Ids.New(SystemRandom.Shared),
             WorksAlone = true,
+            Leases = _parts.Tasks.Leases,
             LocalVolumes = () => _parts.Tasks.Volumes?.Services.LocalVolumes,
             VolumeWrites = () => _parts.Tasks.Volumes?.Services.Writes.Current ?? [],
             ListVolumes = _parts.Tasks.Volumes is { } volumes ? token => volumes.ListAsync(new(), token) : null,

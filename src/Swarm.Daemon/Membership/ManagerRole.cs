@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Swarm.Api;
 using Swarm.Daemon.Host;
+using Swarm.Daemon.Logging;
 using Swarm.Daemon.Managers;
 using Swarm.Daemon.State;
 using Swarm.Manager;
@@ -22,7 +23,9 @@ using Swarm.Rpc;
 using Swarm.Rpc.Clients;
 using Swarm.Rpc.Hosting;
 using Swarm.Rpc.Membership;
+using Swarm.Rpc.Volumes;
 using Swarm.Store.Consensus.Raft;
+using Swarm.Store.Inspection;
 using Swarm.Store.Replication;
 using Swarm.Ui;
 
@@ -85,6 +88,8 @@ internal sealed class ManagerRole : IAsyncDisposable
 
     internal required PlanQueue Plans { get; init; }
 
+    internal required ReplicaInspection Inspection { get; init; }
+
     internal ServedPort? RegistryPort { get; private init; }
 
     internal ServedPort? UiPort { get; private init; }
@@ -104,7 +109,10 @@ internal sealed class ManagerRole : IAsyncDisposable
     )
     {
         var nodeId = parts.Credentials.Identity.NodeId;
-        var (store, consensus) = await OpenStoreAsync(parts, channels, book, address, outdated, bootstrap, cancellation);
+        var naming = new NamingLoggers(parts.Loggers);
+        parts = parts with { Loggers = naming };
+        var (store, consensus, inspection) = await OpenStoreAsync(parts, channels, book, address, outdated, bootstrap, cancellation);
+        naming.UseNamesOf(store);
         var isNewManager = bootstrap == RaftBootstrap.Found || consensus.LastEntry is (_, 0);
         var conditions = parts.Tasks.Conditions.OpenSection();
         var loops = new BackgroundLoops(conditions, parts.Time, parts.Loggers.CreateLogger<BackgroundLoops>());
@@ -138,6 +146,7 @@ internal sealed class ManagerRole : IAsyncDisposable
         );
         loops.Run("lost managers", lostManagers.RunAsync);
         loops.Run("cluster events", new ClusterEvents(store, parts.Tasks.Events).RunAsync);
+        loops.Run("elections", new ElectionEvents(store, inspection, parts.Tasks.Events).RunAsync);
         TagRecorder? tags = null;
         if (parts.Tasks.Images?.Own is { } own)
         {
@@ -149,7 +158,11 @@ internal sealed class ManagerRole : IAsyncDisposable
         var follower = new ImageFollower(store, images, new OutsideRegistries(parts.Tasks.Images?.Queries), parts.Time);
         var (uiPort, registryPort, plans) = (new ServedPort(), new ServedPort(), new PlanQueue());
         parts.Tasks.Monitoring?.Start(loops, store);
-        loops.Run("web page", WebPage(parts, store, nodes, uiPort, plans).RunAsync);
+        var pageAccess = new NodeTaskAccess(store, nodes, parts.Time) { VolumeDialer = NodeVolumesClient.Dialer(channels) };
+        var page = WebPage(parts, store, inspection, pageAccess, uiPort, plans);
+        loops.Run("web page", page.RunAsync);
+        loops.Run("logouts of the web page", page.ShareLogoutsAsync);
+        loops.Run("leader of the web page", page.WatchLeaderAsync);
         var registry = parts.Tasks.Images?.Registry;
         var peers = new RegistryPeers(channels);
         ImageKeeper? keeper = null;
@@ -195,6 +208,7 @@ internal sealed class ManagerRole : IAsyncDisposable
             RegistryPort = registry is null ? null : registryPort,
             UiPort = uiPort,
             Plans = plans,
+            Inspection = inspection,
             Services = new RpcServices
             {
                 Dispatcher = dispatcher,
@@ -210,7 +224,7 @@ internal sealed class ManagerRole : IAsyncDisposable
                 {
                     Reach = (id, at, token) => nodes.MeetAsync(at, id, address.Current, token),
                 },
-                Consensus = PeerTransport.Serve(store),
+                Consensus = PeerTransport.Serve(inspection),
                 ImageDirectory = images,
                 UpdateHooks = new UpdateHooks(follower, parts.Tasks.Audit, parts.Time),
                 RegistryStorage = registry,
@@ -308,25 +322,21 @@ internal sealed class ManagerRole : IAsyncDisposable
     private static UiServer WebPage(
         ClusterMember.Parts parts,
         ReplicatedStore store,
-        NodeWorkClient nodes,
+        ReplicaInspection inspection,
+        NodeTaskAccess access,
         ServedPort port,
         PlanQueue plans
     ) =>
-        new(
-            store,
-            parts.Credentials.Identity.NodeId,
-            new NodeTaskAccess(store, nodes, parts.Time),
-            parts.Time,
-            parts.Loggers.CreateLogger<UiServer>()
-        )
+        new(store, parts.Credentials.Identity.NodeId, parts.Directory, access, parts.Time, parts.Loggers.CreateLogger<UiServer>())
         {
-            Services = new ServiceControl(store, new IdSource(parts.Random), parts.Time),
+            Services = new ServiceControl(store, new IdSource(parts.Random), parts.Time) { Paths = access.Paths },
             Port = port,
             Plans = plans,
+            Inspection = inspection,
             Audit = parts.Tasks.Audit,
         };
 
-    private static async Task<(ReplicatedStore, RaftConsensus)> OpenStoreAsync(
+    private static async Task<(ReplicatedStore, RaftConsensus, ReplicaInspection)> OpenStoreAsync(
         ClusterMember.Parts parts,
         RpcChannels channels,
         PeerAddressBook book,
@@ -384,6 +394,6 @@ internal sealed class ManagerRole : IAsyncDisposable
             throw;
         }
 
-        return (store, consensus!);
+        return (store, consensus!, new ReplicaInspection(store, consensus!, transport, parts.Time));
     }
 }

@@ -24,6 +24,9 @@ internal sealed record NodeTasks(ITaskExecutor Executor, INodeWork Work, EventBu
     internal NodeVolumes? Volumes { get; init; }
 
     /// <inheritdoc cref="Images"/>
+    internal ITaskLeases? Leases { get; init; }
+
+    /// <inheritdoc cref="Images"/>
     internal Proxy.ProxyHost? Sites { get; init; }
 
     /// <inheritdoc cref="Images"/>

@@ -6,6 +6,8 @@ using Swarm.Daemon.Host;
 using Swarm.Daemon.Images;
 using Swarm.Linux;
 using Swarm.Model;
+using Swarm.Networking.Bridge;
+using Swarm.Networking.Floating;
 using Swarm.Networking.Overlay;
 
 namespace Swarm.Daemon.Membership;
@@ -18,6 +20,10 @@ internal sealed class NodeUpkeep(string directory, TaskImages images, DataPathPr
 
     internal TaskImages Images => images;
 
+    internal required SilentTaskProbe SilentTasks { private get; init; }
+
+    internal required FloatingConnections Floating { private get; init; }
+
     internal void Start(BackgroundLoops loops, NodeAgent agent, ConditionBoard conditions)
     {
         agent.Received += images.Take;
@@ -26,6 +32,8 @@ internal sealed class NodeUpkeep(string directory, TaskImages images, DataPathPr
         loops.Run("images of tasks", SaveImagesAsync);
         loops.Run("data path probes", token => AnswerProbesAsync(conditions, token));
         loops.Run("silent nodes", token => agent.WatchPeersAsync(FindSilentAsync, token));
+        loops.Run("silent tasks", token => agent.WatchSilentTasksAsync(SilentTasks.FindUnreachableAsync, token));
+        loops.Run("floating connections", token => Floating.RunAsync(conditions, token));
     }
 
     private async Task SaveImagesAsync(CancellationToken cancellation)

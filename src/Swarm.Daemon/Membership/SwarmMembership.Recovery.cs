@@ -32,6 +32,15 @@ internal sealed partial class SwarmMembership
         {
             if (State.LocalState == LocalNodeState.Inactive)
             {
+                // Without a record, the recovery would create an empty swarm. A user may have copied one in since the daemon's start.
+                if (NodeRecord.Load(directory) is null)
+                {
+                    throw new EngineException(
+                        503,
+                        "this node is in no swarm, so it has nothing to recover: try a manager that has its data"
+                    );
+                }
+
                 return new(IsRemoved: false, []);
             }
 

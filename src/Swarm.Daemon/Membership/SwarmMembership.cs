@@ -15,6 +15,7 @@ using Swarm.Security.Certificates;
 using Swarm.Security.Keys;
 using Swarm.Store;
 using Swarm.Store.Consensus.Raft;
+using Swarm.Store.Inspection;
 
 namespace Swarm.Daemon.Membership;
 
@@ -66,6 +67,8 @@ internal sealed partial class SwarmMembership(
     public ImageFollower? Follower => _member?.Manager?.Follower;
 
     public PlanQueue? Plans => _member?.Manager?.Plans;
+
+    public ReplicaInspection? Inspection => _member?.Manager?.Inspection;
 
     public ServedPort? RegistryPort => _member?.Manager?.RegistryPort;
 

@@ -14,7 +14,7 @@ namespace Swarm.Daemon.State;
 /// <param name="Born">Birth time in nanoseconds since 1970. 0 if the file system does not record it.</param>
 internal sealed record LogIdentity(ulong Inode, long Born)
 {
-    internal const string FileName = "log-identity";
+    internal const string FileName = OwnNames.LogIdentity;
 
     internal static string Folder(string directory) => Path.Combine(directory, "raft");
 

@@ -178,7 +178,7 @@ internal sealed class ContainerExecutor(
 
         if (completed == exited && ExitOf(container) is { Succeeded: false } exit)
         {
-            throw new TaskFailedException(exit.Error, exit.Container) { Obstacle = exit.Obstacle };
+            throw new TaskFailedException(exit.Error, exit.Container) { Obstacle = exit.Obstacle, IsExitUnknown = exit.IsExitUnknown };
         }
     }
 
@@ -321,7 +321,7 @@ internal sealed class ContainerExecutor(
         return request with { HostConfig = request.HostConfig with { LogConfig = log } };
     }
 
-    private Container? Find(string taskId) => engine.Containers.FirstOrDefault(c => TaskContainer.TaskIdOf(c.Record) == taskId);
+    private Container? Find(string taskId) => TaskContainer.Find(engine, taskId);
 
     private Task WaitForHoldsAsync(SwarmTask task, HoldStage stage, string id, Func<bool> isOver, CancellationToken cancellation)
     {
@@ -354,13 +354,15 @@ internal sealed class ContainerExecutor(
         var error = state switch
         {
             { Error.Length: > 0 } => state.Error,
+            { LeaseAtEnd: LeaseState.Expired } => "the node heard from no leader, and killed the task at the end of its lease",
             { OomKilled: true } => $"task: out of memory, killed by the kernel ({state.ExitCode})",
             { ExitCode: 0 } => "",
             { EndUnseen: true } => $"the node restarted, or lost the container ({state.ExitCode})",
             _ => $"task: non-zero exit ({state.ExitCode})",
         };
-        return new TaskExit(StatusOf(container), error, state.EndUnseen)
+        return new TaskExit(StatusOf(container), error, state.EndUnseen || state.LeaseAtEnd == LeaseState.Expired)
         {
+            HadLease = state.LeaseAtEnd != LeaseState.None,
             Obstacle = state.OomKilled ? TaskObstacle.OutOfMemory : TaskObstacle.None,
         };
     }

@@ -1,6 +1,5 @@
 using Swarm.Daemon.Host;
 using Swarm.Engine.Containers;
-using Swarm.Engine.Stats;
 using Swarm.Model;
 using Swarm.Rpc.Work;
 
@@ -18,7 +17,7 @@ internal sealed class NodeMeter(ContainerEngine engine, ProxyTraffic traffic, Ti
     {
         var wanted = request.ServiceIds.ToHashSet(StringComparer.Ordinal);
         var uptime = time.GetElapsedTime(_started);
-        var machine = MachineLoad.Read();
+        var machine = engine.Usage.OfNode();
         List<TaskLoad> tasks = [];
         foreach (var container in engine.Containers)
         {

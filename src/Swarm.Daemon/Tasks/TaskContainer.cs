@@ -30,6 +30,9 @@ internal static class TaskContainer
 
     public static string? TaskIdOf(ContainerRecord record) => record.Config.Labels?.GetValueOrDefault(TaskIdLabel);
 
+    public static Container? Find(ContainerEngine engine, string taskId) =>
+        engine.Containers.FirstOrDefault(container => TaskIdOf(container.Record) == taskId);
+
     /// <exception cref="EngineException">501 or 400: this node cannot run the task.</exception>
     /// <exception cref="TemplateException">A template in the environment, the hostname or a mount is invalid.</exception>
     public static ContainerCreateRequest Of(SwarmTask task, TaskTemplate template)

@@ -104,11 +104,15 @@ internal sealed class NodeVolumes(ContainerEngine engine, VolumePulls pulls, Ser
             var limit = offers.Min(offer => offer.FreezeLimit);
             if (!pull.FrozenCopyIds.IsEmpty)
             {
-                engine.VolumeMoments.Send(offers.ConvertAll(offer => offer.Name), limit, manifest, changes, cancellation);
+                engine.StandbyRounds.SendLast(offers.ConvertAll(offer => offer.Name), limit, manifest, changes, cancellation);
             }
             else if (pull.IsFinal)
             {
                 engine.Volumes.Send(offers[0].Name, manifest, changes, isFinal: true, cancellation);
+            }
+            else if (offers[0].IsForStandby)
+            {
+                engine.StandbyRounds.SendFirst(offers[0].Name, limit, manifest, changes, cancellation);
             }
             else
             {

@@ -72,8 +72,9 @@ internal sealed class StandbyRefresh(VolumeStore volumes, NodeVolumesClient sour
         await using var manifests = await NodeVolumes.RunBlockingAsync(() => StandbyCopy.OpenManifests(copies));
         var start = time.GetTimestamp();
         var pull = pass.Pulls[0] with { FrozenCopyIds = [.. pass.Pulls.Select(one => one.CopyId)] };
-        await ReceiveAsync(pull, manifests, changes => StandbyCopy.TakeLast(copies, changes), cancellation);
-        return time.GetElapsedTime(start);
+        TimeSpan? freeze = null;
+        await ReceiveAsync(pull, manifests, changes => freeze = StandbyCopy.TakeLast(copies, changes), cancellation);
+        return freeze ?? time.GetElapsedTime(start);
     }
 
     private Task ReceiveAsync(VolumePull pull, Stream manifest, Action<Stream> take, CancellationToken cancellation) =>

@@ -19,6 +19,9 @@ public sealed record EngineOptions
     /// <summary>Parent of the containers' cgroups.</summary>
     public string CgroupParent { get; init; } = "/swarm";
 
+    /// <summary>Whether other nodes run on this machine, whose load is not this node's.</summary>
+    public bool SharesMachine { get; init; }
+
     /// <summary>OCI runtimes that containers can select.</summary>
     public RuntimeCatalog Runtimes { get; init; } = RuntimeCatalog.Crun;
 

@@ -163,5 +163,8 @@ internal sealed record ContainerRun(ShimConnection Control, int ShimPid)
     /// <inheritdoc cref="ContainerState.AppArmorProfile"/>
     public string? AppArmorProfile { get; init; }
 
+    /// <summary>The last request to the shim to enforce a lease, which says whether it does.</summary>
+    public Task<bool>? LeaseWatch { get; set; }
+
     public void CompleteGone() => _gone.TrySetResult();
 }

@@ -93,7 +93,7 @@ public sealed partial class ContainerEngine : IAsyncDisposable
         Streams = new ContainerStreams(options, _store, _events, time);
         Logs = new ContainerLogs(options, _store, time, logger, _ended.Token);
         Files = new ContainerFileAccess(options.Ids, rootfs, _volumeMounts, _imageMounts, _etcFiles, _events, logger);
-        Usage = new ContainerUsage(Cgroups, Specs, time);
+        Usage = new ContainerUsage(options, Cgroups, Specs, time);
         Processes = new ContainerProcesses(Cgroups, Specs, _thread, _events);
         Execs = new ExecEngine(options, _store, _index, rootfs, namespaces, Specs, _shims, Streams, _events, time);
 
@@ -122,6 +122,7 @@ public sealed partial class ContainerEngine : IAsyncDisposable
         var writers = new DataWriters(options, Volumes, _index);
         Freezer = new ContainerFreezer(_runtime, Cgroups, Specs, states, health, writers, _events, time, logger);
         VolumeMoments = new VolumeMoments(Volumes, Freezer, time);
+        StandbyRounds = new StandbyRounds(Volumes, VolumeMoments, time);
         VolumeExporter = new VolumeExporter(Volumes, VolumeArchives, VolumeMoments, writers, time);
         Fills = new DataFills(Volumes, VolumeArchives, writers);
         var supervisor = new ContainerSupervisor(
@@ -137,6 +138,7 @@ public sealed partial class ContainerEngine : IAsyncDisposable
             logger
         );
         Lifecycle = new ContainerLifecycle(supervisor, Freezer, states, _events, time, logger);
+        Leases = new ContainerLeases(_store, _ended.Token);
         var adoption = new RunAdoption(_store, _teardown, resources, Freezer, supervisor, states, _events, time, logger);
         _recovery = new ContainerRecovery(
             _store,
@@ -155,6 +157,8 @@ public sealed partial class ContainerEngine : IAsyncDisposable
     /// <summary>Starts, stops, signals and restarts containers.</summary>
     public ContainerLifecycle Lifecycle { get; }
 
+    public ContainerLeases Leases { get; }
+
     /// <summary>Pauses and resumes containers.</summary>
     public ContainerFreezer Freezer { get; }
 
@@ -169,6 +173,7 @@ public sealed partial class ContainerEngine : IAsyncDisposable
     public VolumeStore Volumes { get; }
 
     public VolumeMoments VolumeMoments { get; }
+    public StandbyRounds StandbyRounds { get; }
 
     public VolumeExporter VolumeExporter { get; }
 

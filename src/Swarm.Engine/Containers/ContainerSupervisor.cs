@@ -142,6 +142,7 @@ internal sealed partial class ContainerSupervisor(
             ExitCode = exit.ExitCode,
             OomKilled = exit.OomKilled || container.State.OomKilled,
             EndUnseen = exit.IsLost,
+            LeaseAtEnd = exit.Lease,
             FinishedAt = exit.FinishedAt,
             RunTime = container.State.StartTimestamp is { } start ? time.GetElapsedTime(start) : null,
         };

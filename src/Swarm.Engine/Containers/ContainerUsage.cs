@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Swarm.Engine.Configuration;
 using Swarm.Engine.Runtime;
 using Swarm.Engine.Stats;
 
@@ -10,11 +11,18 @@ public sealed class ContainerUsage
     private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(1);
 
     private readonly StatsSampler _sampler;
+    private readonly GuestLoad? _guest;
     private readonly SpecWriter _specs;
     private readonly TimeProvider _time;
 
-    internal ContainerUsage(CgroupLayout cgroups, SpecWriter specs, TimeProvider time) =>
+    internal ContainerUsage(EngineOptions options, CgroupLayout cgroups, SpecWriter specs, TimeProvider time)
+    {
         (_sampler, _specs, _time) = (new StatsSampler(cgroups, time), specs, time);
+        _guest = options.SharesMachine ? new GuestLoad(_sampler, cgroups, options.CgroupParent) : null;
+    }
+
+    /// <summary>Returns the load of the node as a whole.</summary>
+    public MachineLoad OfNode() => _guest?.Read() ?? MachineLoad.Read();
 
     /// <summary>Returns one sample, without an earlier one to compare it to.</summary>
     public ContainerStats Sample(Container container) =>

@@ -14,7 +14,6 @@ namespace Swarm.Engine.Containers;
 /// </summary>
 internal sealed class EtcFiles(EngineOptions options, ContainerStore store, ContainerIndex index, IContainerNetwork network)
 {
-    private const string HostsOfHost = "/etc/hosts";
     private const UnixFileMode ReadableByAll =
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
@@ -129,7 +128,7 @@ internal sealed class EtcFiles(EngineOptions options, ContainerStore store, Cont
             sandbox is null ? [] : sandbox.Endpoints,
             HostGateways,
             ContainerLinks.HostLines(RunningLinks(record)),
-            sandbox is null ? OptionalFile.Text(HostsOfHost) : null
+            sandbox is null ? OptionalFile.Text(HostNames.File) : null
         );
 
     /// <summary>Returns the linked containers that are running; others have no line.</summary>

@@ -101,6 +101,7 @@ internal sealed partial class RunAdoption(
                 ExitCode = exit.ExitCode,
                 OomKilled = exit.OomKilled,
                 EndUnseen = exit.IsLost,
+                LeaseAtEnd = exit.Lease,
                 StartedAt = container.State.StartedAt ?? PidFileTime(container.Id),
                 FinishedAt = exit.FinishedAt,
                 RunTime = null,

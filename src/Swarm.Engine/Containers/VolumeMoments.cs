@@ -12,23 +12,6 @@ public sealed class VolumeMoments(VolumeStore volumes, ContainerFreezer freezer,
     /// <inheritdoc cref="VolumeFreeze.Ended"/>
     public event Action<VolumeFreeze, string?>? Ended;
 
-    /// <summary>Reads a manifest for each volume, and writes what it lacks. An empty part at the end confirms the freeze.</summary>
-    public void Send(IReadOnlyList<string> names, TimeSpan limit, Stream manifests, Stream changes, CancellationToken cancellation)
-    {
-        Freeze(names, "the standby copy", limit, changes, SendAll, cancellation);
-        StreamParts.Write(changes, static _ => { });
-
-        void SendAll(Stream frozen, CancellationToken stop)
-        {
-            foreach (var name in names)
-            {
-                var manifest = StreamParts.Read(manifests);
-                StreamParts.Write(frozen, part => volumes.Send(name, manifest, part, isFinal: true, stop));
-                manifest.CopyTo(Stream.Null);
-            }
-        }
-    }
-
     /// <summary>Reads a manifest, and writes what it lacks of a volume whose containers keep running.</summary>
     /// <param name="limit">The time for which they may be frozen, so that their writes in progress can end.</param>
     public void SendLive(string name, TimeSpan limit, Stream manifest, Stream changes, CancellationToken cancellation) =>

@@ -33,6 +33,7 @@ public sealed record ContainerState
     /// Whether the end was not observed, because the host went down or the shim was killed. The exit code is then 255.
     /// </summary>
     public bool EndUnseen { get; init; }
+    public LeaseState LeaseAtEnd { get; init; }
     public DateTimeOffset? StartedAt { get; init; }
     public DateTimeOffset? FinishedAt { get; init; }
 

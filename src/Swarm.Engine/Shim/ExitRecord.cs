@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Swarm.Engine.Records;
 
 namespace Swarm.Engine.Shim;
 
@@ -15,6 +16,9 @@ internal sealed record ExitRecord(int ExitCode, int Signal, bool OomKilled, Date
     /// <summary>The end was not observed, so no record exists on disk: the host went down, or the shim was killed.</summary>
     public bool IsLost { get; init; }
 
+    /// <summary>Shims of earlier releases write none.</summary>
+    public LeaseState Lease { get; init; }
+
     /// <summary>Returns the record of an end that was not observed.</summary>
     public static ExitRecord Lost(DateTimeOffset now) => new(UnknownExitCode, 0, OomKilled: false, now) { IsLost = true };
 
@@ -23,7 +27,7 @@ internal sealed record ExitRecord(int ExitCode, int Signal, bool OomKilled, Date
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"{{\"exitCode\":{ExitCode},\"signal\":{Signal},\"oomKilled\":{(OomKilled ? "true" : "false")},"
-                    + $"\"finishedAt\":\"{FinishedAt.UtcDateTime:O}\"}}"
+                    + $"\"lease\":{(int)Lease},\"finishedAt\":\"{FinishedAt.UtcDateTime:O}\"}}"
             )
         );
 
@@ -38,6 +42,9 @@ internal sealed record ExitRecord(int ExitCode, int Signal, bool OomKilled, Date
             root.GetProperty("signal").GetInt32(),
             root.GetProperty("oomKilled").GetBoolean(),
             root.GetProperty("finishedAt").GetDateTimeOffset()
-        );
+        )
+        {
+            Lease = root.TryGetProperty("lease", out var lease) ? (LeaseState)lease.GetInt32() : LeaseState.None,
+        };
     }
 }

@@ -40,6 +40,9 @@ public enum ShimFrameKind : byte
     /// <summary>The kernel has killed a process for lack of memory. Payload: the kills of this run so far, in decimal.</summary>
     OomKilled = 16,
 
+    /// <summary>Reply to <see cref="WatchLease"/>.</summary>
+    WatchesLease = 17,
+
     /// <summary>First frame of a client. Payload: one byte of <see cref="ShimInterest"/>.</summary>
     Hello = 20,
     Start = 21,
@@ -52,6 +55,9 @@ public enum ShimFrameKind : byte
 
     /// <summary>First frame of the daemon: what the shim has to run. Payload: <see cref="ShimOptions.ToPayload"/>.</summary>
     Options = 24,
+
+    /// <summary>Asks the shim to follow the <see cref="LeaseFile"/> for the rest of the run.</summary>
+    WatchLease = 25,
 }
 
 /// <summary>The frames that a client sends and wants to receive.</summary>

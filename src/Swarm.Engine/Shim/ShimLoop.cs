@@ -38,6 +38,7 @@ internal sealed class ShimLoop : IDisposable
     private readonly ShimInput _input;
     private readonly Epoll _epoll = new();
     private readonly OomKills _oomKills;
+    private readonly ShimLease _lease;
     private readonly ShimClients _clients;
     private readonly byte[] _frame = new byte[ShimFrame.HeaderSize + ShimFrame.MaximumPayload];
     private readonly int _listener;
@@ -52,6 +53,7 @@ internal sealed class ShimLoop : IDisposable
         (_options, _time) = (options, time);
         _processes = new ShimProcesses(new OciRuntimeProcess(options), _epoll);
         _oomKills = new OomKills(options.OomFile, _epoll);
+        _lease = new ShimLease(options.Bundle);
         _stdio = new ContainerStdio(options.Tty, options.Stdin, options.StreamOwner, _epoll.Forget);
         _input = new ShimInput(_stdio, options.StdinOnce);
         _log = options.Log.Length > 0 ? new ShimLog(options, time) : null;
@@ -206,6 +208,8 @@ internal sealed class ShimLoop : IDisposable
             case ShimFrameKind.Signal when payload.Length == 1:
                 _processes.Signal(payload[0], _options.IsExec);
                 return true;
+            case ShimFrameKind.WatchLease when _processes.IsRunning:
+                return _lease.Watch(_processes.Pid) && ShimClients.Send(client, ShimFrameKind.WatchesLease, default);
             case ShimFrameKind.Resize when payload.Length == 4 && _options.Tty && _stdio.Output >= 0:
                 Terminal.Resize(
                     _stdio.Output,
@@ -327,7 +331,10 @@ internal sealed class ShimLoop : IDisposable
     private void RecordExit(WaitStatus status)
     {
         ReportOomKills();
-        var record = new ExitRecord(status.ExitCode, status.Signal, _oomKills.Count > 0, _time.GetUtcNow()).ToUtf8();
+        var record = new ExitRecord(status.ExitCode, status.Signal, _oomKills.Count > 0, _time.GetUtcNow())
+        {
+            Lease = _lease.State,
+        }.ToUtf8();
         ExitFile.Write(_options, record);
         _exit = record;
         _clients.Announce(ShimInterest.Lifecycle, ShimFrameKind.Exited, record);

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Swarm.Engine.Volumes.Transfer;
 
 namespace Swarm.Engine.Volumes;
@@ -52,14 +53,19 @@ public sealed class StandbyCopy(IncomingCopy files, VolumeRecord record, string 
             });
 
     /// <summary>Takes the rest of all copies, and the part that confirms the freeze. Nothing is synced, since the source waits.</summary>
-    public static void TakeLast(IReadOnlyList<StandbyCopy> copies, Stream changes)
+    /// <returns>The length of the freeze, or <c>null</c> from a node of 1.4.</returns>
+    public static TimeSpan? TakeLast(IReadOnlyList<StandbyCopy> copies, Stream changes)
     {
         foreach (var copy in copies)
         {
             copy.Store(StreamParts.Read(changes), Frozen);
         }
 
-        StreamParts.Read(changes).CopyTo(Stream.Null);
+        var confirmation = StreamParts.Read(changes);
+        Span<byte> ticks = stackalloc byte[sizeof(long)];
+        var hasLength = confirmation.ReadAtLeast(ticks, ticks.Length, throwOnEndOfStream: false) == ticks.Length;
+        confirmation.CopyTo(Stream.Null);
+        return hasLength ? new TimeSpan(BinaryPrimitives.ReadInt64LittleEndian(ticks)) : null;
     }
 
     private void Take(Stream changes, string round)

@@ -296,10 +296,17 @@ public sealed partial class VolumeStore
         Send(name, manifest, changes, () => !isFinal, cancellation);
 
     /// <param name="tryAwaitWrites">See <see cref="Transfer.TreeSender.Send"/>.</param>
-    internal void Send(string name, Stream manifest, Stream changes, Func<bool> tryAwaitWrites, CancellationToken cancellation)
+    internal void Send(
+        string name,
+        Stream manifest,
+        Stream changes,
+        Func<bool> tryAwaitWrites,
+        CancellationToken cancellation,
+        Transfer.BlockMemory? memory = null
+    )
     {
         var writer = new Transfer.TreeWriter(changes);
-        Hold(name, () => Transfer.TreeSender.Send(DataPath(name), manifest, writer, tryAwaitWrites, cancellation));
+        Hold(name, () => Transfer.TreeSender.Send(DataPath(name), manifest, writer, tryAwaitWrites, memory, cancellation));
         writer.Finish();
     }
 }

@@ -35,6 +35,8 @@ public sealed class DiskReserve(string folder, Func<string, DiskSpace> measure, 
         _written += bytes;
     }
 
+    public bool HasRoomFor(long bytes) => measure(folder) is var disk && disk.Free - bytes >= Reserve(disk.Total);
+
     /// <summary>Refuses early what cannot fit. The bytes must still be taken as they are written.</summary>
     /// <inheritdoc cref="Take"/>
     public DiskSpace Require(long bytes)

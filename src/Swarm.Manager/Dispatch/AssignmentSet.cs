@@ -48,17 +48,14 @@ internal sealed class AssignmentSet(string nodeId, NetworkTables tables, DrainTr
         var nextTasks = tasks.ToDictionary(task => task.Id, task => task.DesiredState);
         var nextSecrets = secrets.Select(one => one.Id).ToHashSet(StringComparer.Ordinal);
         var nextConfigs = configs.Select(one => one.Id).ToHashSet(StringComparer.Ordinal);
+
+        // All other fields of a task never change, or are reported by the agent itself.
+        var changed = tasks.FindAll(task => !_tasks.TryGetValue(task.Id, out var desired) || desired != task.DesiredState);
         var difference = new Assignments
         {
             Complete = !_isSent,
-
-            // All other fields of a task never change, or are reported by the agent itself.
-            Tasks =
-            [
-                .. tasks
-                    .Where(task => !_tasks.TryGetValue(task.Id, out var desired) || desired != task.DesiredState)
-                    .Select(task => WithDefaults(task, view.Cluster)),
-            ],
+            Tasks = [.. changed.Select(task => WithDefaults(task, view.Cluster))],
+            Ranks = [.. changed.Select(new StartRanks(view).Of)],
             RemovedTasks = [.. _tasks.Keys.Where(id => !nextTasks.ContainsKey(id)).Order(StringComparer.Ordinal)],
             // Only labels can change, not the value.
             Secrets =

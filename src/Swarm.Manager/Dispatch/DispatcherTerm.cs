@@ -37,6 +37,7 @@ internal sealed class DispatcherTerm
     private readonly RecoveryGuard _recoveries;
     private readonly ReleaseGuard _releases;
     private readonly ContainerAttachments _attachments;
+    private readonly LeaseGrants _leases;
     private readonly TimeProvider _time;
 
     internal DispatcherTerm(
@@ -62,6 +63,7 @@ internal sealed class DispatcherTerm
         _clones = new CloneGuard(supervisor.Conditions, time);
         _recoveries = new RecoveryGuard(supervisor.Conditions);
         _releases = new ReleaseGuard(supervisor.Conditions);
+        _leases = new LeaseGrants(store, time);
         _attachments = new ContainerAttachments(store, random, time, loggers.CreateLogger<ContainerAttachments>());
     }
 
@@ -75,6 +77,7 @@ internal sealed class DispatcherTerm
             _runner.RunAsync(_liveness, _leading),
             _runner.RunAsync(new OrphanLoop(), _leading),
             _runner.RunAsync(new LossLoop(), _leading),
+            _runner.RunAsync(new LeaseExpiryLoop(_leases), _leading),
         ];
         await Task.WhenAny(loops);
         stop.Cancel();
@@ -145,8 +148,10 @@ internal sealed class DispatcherTerm
             await _store.CommitAsync(new StoreTransaction().Update(cluster), cancellation);
         }
 
+        var leases = await _leases.GrantAsync(session, request.Leases.IsDefault ? [] : request.Leases, cancellation);
         var view = _store.View;
         var period = LivenessLoop.PeriodOf(view);
+        period = leases.IsEmpty || period < LeaseGrants.Renewal ? period : LeaseGrants.Renewal;
         var isShorter = period < session.Period;
         session.Period = period;
         if (isShorter || view.Nodes.Find(caller.NodeId)?.Status.State != NodeState.Ready)
@@ -154,7 +159,12 @@ internal sealed class DispatcherTerm
             _sessions.Liveness.Set();
         }
 
-        return new HeartbeatResponse { Period = period, VolumeQuestion = session.Volumes.Exchange(request) };
+        return new HeartbeatResponse
+        {
+            Period = period,
+            VolumeQuestion = session.Volumes.Exchange(request),
+            Leases = leases,
+        };
     }
 
     /// <summary>The question and the answer take a heartbeat each, and a third may be late.</summary>
@@ -304,7 +314,8 @@ internal sealed class DispatcherTerm
             var registered = change(node);
             if (Codec.AreEqual(node, registered))
             {
-                await ConfirmAsync(cancellation);
+                // A commit would have confirmed the leadership.
+                await LeaderRead.ConfirmAsync(_store, cancellation);
                 return;
             }
 
@@ -321,22 +332,6 @@ internal sealed class DispatcherTerm
         }
 
         throw new RpcFault(RpcStatus.Unavailable, $"the description of node {caller.NodeId} could not be saved, try again");
-    }
-
-    /// <summary>
-    /// Confirms that this manager is still the leader, as a commit would have done. A deposed leader would otherwise
-    /// send outdated tasks and network tables to the node.
-    /// </summary>
-    private async Task ConfirmAsync(CancellationToken cancellation)
-    {
-        try
-        {
-            await _store.ReadAsync(cancellation);
-        }
-        catch (NoLeaderException)
-        {
-            throw new RpcFault(RpcStatus.NotLeader, "this node cannot confirm its leadership with a majority of the managers");
-        }
     }
 
     private RpcFault NotAMember(NodeIdentity caller) =>

@@ -121,7 +121,7 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
             IsReplaced = task.IsOvertaken || (task.DesiredState > TaskState.Running && NodeHealth.IsLost(node)),
             KeepsConnections = ConnectionsLabel.Keeps(view.Services.Find(task.ServiceId)),
         };
-        _endpoints = Set(_endpoints, taskId, endpoint);
+        _endpoints = Set(_endpoints, taskId, endpoint with { IsSilent = IsSilent(task, node, endpoint) });
         if (before is null)
         {
             TrackTask(view, task.NodeId, taskId, isAttached: true);
@@ -196,6 +196,19 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
         }
     }
 
+    /// <summary>A job waits for its node, so it keeps its connections until that is lost.</summary>
+    private static bool IsSilent(SwarmTask task, Node? node, NetworkEndpoint endpoint)
+    {
+        var isReplica = task is { ServiceId.Length: > 0, JobIteration: null, Run: null, Status.State: >= TaskState.Starting };
+        if (node?.Status.State != NodeState.Down || !isReplica || endpoint.IsReplaced || endpoint.KeepsConnections)
+        {
+            return false;
+        }
+
+        // The tasks of 1.4 drop the probe on the ingress network. This gate is deleted in 1.6.
+        return ClusterLevel.Of([node]).ObstacleTo(Release.V1_5) is null;
+    }
+
     /// <summary>An update keeps the earlier ports for a while. When the protection changes, they stay only if they are limited.</summary>
     private static ImmutableArray<PortConfig> PortsOf(Service service)
     {
@@ -224,7 +237,7 @@ internal sealed class NetworkTableParts(Network network, int dataPathPort)
         return NetworkNeeds.Requested(service.PreviousSpec ?? service.Spec).FirstOrDefault(one => one.Target == Network.Id) ?? new();
     }
 
-    /// <summary>Keeps the silent tasks of a service that has no other. They may still answer, and without them nothing does.</summary>
+    /// <summary>Keeps the silent tasks of a service that has no other. They may still answer, which each node tries for itself.</summary>
     private void DecideSilent()
     {
         if (_areSilentDecided || _silent.Count == 0)

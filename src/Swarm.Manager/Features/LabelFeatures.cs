@@ -7,6 +7,7 @@ using Swarm.Manager.Features.Sites;
 using Swarm.Manager.Features.Updates;
 using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Features.Volumes.Moves;
+using Swarm.Manager.Features.Volumes.Switching;
 using Swarm.Manager.Labels;
 using Swarm.Manager.Orchestration.Slots;
 using Swarm.Model;
@@ -49,6 +50,7 @@ public static class LabelFeatures
             Lead = term =>
                 term.RunAsync("standby copies", new StandbyKeeper(term.Store, term.Volumes, term.Conditions, term.Time).RunAsync),
         },
+        new(SwitchSettings.Check) { Lead = SwitchToStandbysAsync },
     ];
 
     /// <summary>Returns the warnings for a valid spec that probably does not do what the user wants.</summary>
@@ -99,6 +101,12 @@ public static class LabelFeatures
             term.RunAsync("volume installer", new CopyInstaller(store, nodes, term.Conditions, time).RunAsync),
             term.RunAsync("volume sweeper", new CopySweeper(store, nodes, term.Conditions, time).RunAsync)
         );
+    }
+
+    private static Task SwitchToStandbysAsync(LeaderTerm term)
+    {
+        var control = new VolumeControl(term.Store, term.Volumes, term.Time);
+        return term.RunAsync("standby switcher", new StandbySwitcher(term.Store, control, term.Conditions, term.Time).RunAsync);
     }
 
     /// <param name="Check">Throws a <see cref="FormatException"/> for the user if a label of the feature is invalid.</param>

@@ -34,7 +34,7 @@ public static class SpecParts
         (PartOf.Settings, "swarm.scale swarm.scale.calm swarm.scale.cpu swarm.scale.memory swarm.scale.requests"),
         (PartOf.Settings, "swarm.update swarm.update.credentials swarm.update.interval swarm.update.timezone swarm.update.window"),
         (PartOf.Settings, "swarm.update.canary swarm.update.timeout swarm.drain.timeout swarm.rebalance"),
-        (PartOf.Settings, "swarm.volume swarm.volume.disposable swarm.volume.freeze swarm.volume.standby"),
+        (PartOf.Settings, "swarm.volume swarm.volume.disposable swarm.volume.freeze swarm.volume.standby swarm.volume.switch"),
         (PartOf.Settings, "swarm.connections swarm.depends-on swarm.discovery swarm.ingress"),
     }
         .SelectMany(row => row.Names.Split(' '), (row, name) => (row.Part, Name: name))

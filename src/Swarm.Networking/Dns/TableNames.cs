@@ -16,7 +16,8 @@ internal static class TableNames
     public static NetworkNames Of(NetworkTable table)
     {
         var serving = TableServices.Serving(table);
-        var endpoints = table.Endpoints.Values.Select(endpoint => new NameTarget(endpoint.Names, [.. TableServices.Addresses(endpoint)])
+        var reachable = table.Endpoints.Values.Where(endpoint => !endpoint.IsUnreachable);
+        var endpoints = reachable.Select(endpoint => new NameTarget(endpoint.Names, [.. TableServices.Addresses(endpoint)])
         {
             Stack = table.Services.GetValueOrDefault(endpoint.ServiceId)?.Stack ?? "",
         });

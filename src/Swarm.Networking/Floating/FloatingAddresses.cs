@@ -101,6 +101,14 @@ public sealed partial class FloatingAddresses(string bridge, Random random, Time
         }
     }
 
+    internal List<IPAddress> Held()
+    {
+        lock (_lock)
+        {
+            return [.. _running.Where(one => one.Value.IsHeld).Select(one => one.Key)];
+        }
+    }
+
     private void Take(Stance stance, CancellationToken cancellation)
     {
         lock (_lock)
@@ -111,14 +119,6 @@ public sealed partial class FloatingAddresses(string bridge, Random random, Time
             {
                 address.Stance = stance;
             }
-        }
-    }
-
-    private List<IPAddress> Held()
-    {
-        lock (_lock)
-        {
-            return [.. _running.Where(one => one.Value.IsHeld).Select(one => one.Key)];
         }
     }
 

@@ -13,15 +13,20 @@ namespace Swarm.Networking.Overlay;
 /// Sends frames to other nodes' daemons over the ingress network, and answers theirs. They take the tunnel as the packets of services do,
 /// but are not IP, so they need no route, and a firewall that refuses ping does not see them.
 /// </summary>
-/// <remarks>A frame has its kind (1 byte) and a number (8 bytes) that the answer repeats. A question may be padded.</remarks>
+/// <remarks>
+/// A frame has its kind (1 byte) and a number (8 bytes) that the answer repeats. A question may be padded. A notice has the number 0 and a
+/// text, and gets no answer.
+/// </remarks>
 /// <param name="bridge">The default bridge, which tells the daemons of a namespace apart.</param>
 public sealed class DataPathProbe(string bridge, Func<ImmutableDictionary<string, NetworkTable>> tables, TimeProvider time)
 {
     /// <summary>IEEE 802 reserves this EtherType for local use.</summary>
     private const ushort EtherType = 0x88b5;
     private const byte Question = 1,
-        Answer = 2;
-    private const int FrameBytes = 1 + sizeof(long);
+        Answer = 2,
+        Notice = 3;
+    private const int FrameBytes = 1 + sizeof(long),
+        MaxNoticeBytes = 1024;
 
     /// <summary>The size of struct sockaddr_ll, and the offsets of its fields (packet(7)).</summary>
     private const int AddressBytes = 20,
@@ -48,6 +53,9 @@ public sealed class DataPathProbe(string bridge, Func<ImmutableDictionary<string
     private volatile Socket? _socket;
     private long _number;
 
+    /// <summary>Raised with the text of another node's notice, which is valid until the handler returns.</summary>
+    internal event Action<ReadOnlyMemory<byte>>? Noticed;
+
     /// <summary>Receives frames until cancelled.</summary>
     /// <exception cref="SocketException">The daemon may not open a packet socket.</exception>
     public async Task ListenAsync(CancellationToken cancellation)
@@ -63,7 +71,7 @@ public sealed class DataPathProbe(string bridge, Func<ImmutableDictionary<string
         _socket = socket;
         try
         {
-            var (frame, sender) = (new byte[FrameBytes], new SocketAddress(AddressFamily.Packet));
+            var (frame, sender) = (new byte[FrameBytes + MaxNoticeBytes], new SocketAddress(AddressFamily.Packet));
             while (true)
             {
                 sender.Size = SocketAddress.GetMaximumAddressSize(AddressFamily.Packet);
@@ -80,7 +88,11 @@ public sealed class DataPathProbe(string bridge, Func<ImmutableDictionary<string
                 if (frame[0] == Question)
                 {
                     frame[0] = Answer;
-                    Send(frame, AddressOf(link.Index, sender.Buffer.Span.Slice(MacAt, 6)));
+                    Send(frame[..FrameBytes], AddressOf(link.Index, sender.Buffer.Span.Slice(MacAt, 6)));
+                }
+                else if (frame[0] == Notice)
+                {
+                    Noticed?.Invoke(frame.AsMemory(FrameBytes..length));
                 }
                 else if (_asked.TryGetValue(BitConverter.ToInt64(frame, 1), out var asked))
                 {
@@ -104,6 +116,13 @@ public sealed class DataPathProbe(string bridge, Func<ImmutableDictionary<string
     {
         var servers = tables().Values.SelectMany(table => table.Endpoints.Values).Select(endpoint => endpoint.NodeId).ToHashSet();
         return FindSilentAsync(servers.Contains, isFullSize: false, cancellation);
+    }
+
+    /// <summary>Sends a text to all other nodes. It may be lost.</summary>
+    internal void Notify(ReadOnlySpan<byte> text)
+    {
+        byte[] frame = [Notice, .. new byte[sizeof(long)], .. text];
+        FindPeers()?.Peers.ForEach(peer => Send(frame, peer.Address));
     }
 
     private async Task<ImmutableArray<string>?> FindSilentAsync(Predicate<string> isAsked, bool isFullSize, CancellationToken cancellation)

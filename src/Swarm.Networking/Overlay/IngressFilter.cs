@@ -12,6 +12,9 @@ namespace Swarm.Networking.Overlay;
 /// </summary>
 internal static class IngressFilter
 {
+    /// <summary>No program can listen at this port of TCP. Nodes may connect to it, to learn whether the task's kernel answers.</summary>
+    public const int ProbePort = 0;
+
     private const string Table = "swarm_ingress_filter",
         Ports = "ports",
         Arrive = "arrive",
@@ -55,6 +58,7 @@ internal static class IngressFilter
         {
             // A task with CAP_NET_RAW can send frames with the hardware address of a node.
             var keys = ports
+                .Append(new PortConfig { TargetPort = ProbePort })
                 .Select(port => new IngressPort($"{port.Protocol}".ToLowerInvariant(), port.TargetPort, IPv6: false))
                 .Distinct();
             batch

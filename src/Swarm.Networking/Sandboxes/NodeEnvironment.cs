@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using Swarm.Linux;
 using Swarm.Networking.Netlink;
@@ -13,15 +14,34 @@ public sealed record NodeEnvironment(string Lab, IPNetwork Network, string? Imag
 {
     private const string LabVariable = "SWARM_NODE_LAB",
         NetworkVariable = "SWARM_NODE_NETWORK",
-        SocketVariable = "SWARM_NODE_IMAGES";
+        SocketVariable = "SWARM_NODE_IMAGES",
+        CpusVariable = "SWARM_NODE_CPUS",
+        MemoryVariable = "SWARM_NODE_MEMORY";
 
     /// <summary>The lab of this process, or null if it is not the daemon of a node.</summary>
     public static NodeEnvironment? Current { get; } =
         Variable(LabVariable) is { } lab && IPNetwork.TryParse(Variable(NetworkVariable), out var network)
             ? new(lab, network, Variable(SocketVariable))
+            {
+                Cpus = double.TryParse(Variable(CpusVariable), CultureInfo.InvariantCulture, out var cpus) ? cpus : null,
+                MemoryBytes = long.TryParse(Variable(MemoryVariable), CultureInfo.InvariantCulture, out var bytes) ? bytes : null,
+            }
             : null;
 
-    public IReadOnlyList<string> Variables => [$"{LabVariable}={Lab}", $"{NetworkVariable}={Network}", $"{SocketVariable}={ImageSocket}"];
+    /// <summary>The processors that the node reports, or null for those of the machine.</summary>
+    public double? Cpus { get; init; }
+
+    /// <summary>The memory that the node reports, or null for that of the machine.</summary>
+    public long? MemoryBytes { get; init; }
+
+    public IReadOnlyList<string> Variables =>
+        [
+            $"{LabVariable}={Lab}",
+            $"{NetworkVariable}={Network}",
+            $"{SocketVariable}={ImageSocket}",
+            FormattableString.Invariant($"{CpusVariable}={Cpus}"),
+            FormattableString.Invariant($"{MemoryVariable}={MemoryBytes}"),
+        ];
 
     /// <summary>Returns what to tell the user about a failed step of a build, or null if this node has a route to the internet.</summary>
     public string? InternetAdvice()

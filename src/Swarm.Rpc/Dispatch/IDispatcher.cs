@@ -218,6 +218,10 @@ public sealed record Assignments
     /// </summary>
     [Key(9)]
     public long NetworksIndex { get; init; }
+
+    /// <summary>A number for each of <see cref="Tasks"/>. Among those that wait to start, the lowest comes first.</summary>
+    [Key(10)]
+    public ImmutableArray<int> Ranks { get; init; } = [];
 }
 
 [MessagePackObject]
@@ -264,6 +268,21 @@ public sealed record HeartbeatRequest
     /// <summary>The hosts for which the node's proxy has had a visitor and no valid certificate, since the last heartbeat.</summary>
     [Key(10)]
     public ImmutableArray<string> UncertifiedHosts { get; init; } = [];
+
+    /// <summary>The tasks that may have a lease. One has its length only if its container is certain to be killed at the end.</summary>
+    [Key(11)]
+    public ImmutableArray<TaskLease> Leases { get; init; } = [];
+}
+
+/// <summary>For how long after a heartbeat a task may run.</summary>
+[MessagePackObject]
+public sealed record TaskLease
+{
+    [Key(0)]
+    public string TaskId { get; init; } = "";
+
+    [Key(1)]
+    public TimeSpan? Length { get; init; }
 }
 
 /// <summary>A path on a node's own disk, to which a task writes that the managers do not know.</summary>
@@ -323,6 +342,10 @@ public sealed record HeartbeatResponse
     /// <summary>Unless it is 0, the leader cannot dial the node and waits for the list of its volumes.</summary>
     [Key(1)]
     public long VolumeQuestion { get; init; }
+
+    /// <summary>One without a length lifts the task's lease. That of a task which is not listed runs out.</summary>
+    [Key(2)]
+    public ImmutableArray<TaskLease> Leases { get; init; } = [];
 }
 
 [MessagePackObject]

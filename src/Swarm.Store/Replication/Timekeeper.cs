@@ -11,8 +11,8 @@ public sealed class Timekeeper(ReplicatedStore store, TimeProvider time)
     /// <summary>When all managers stop, the store's time loses at most this much of the time before.</summary>
     internal static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(10);
 
-    /// <summary>Monotonic clocks drift apart by a few milliseconds in this time.</summary>
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+    /// <summary>Monotonic clocks drift apart by a few milliseconds in this time. With a lease, it is also the longest pause.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
     private volatile Leadership? _followed;
 
@@ -23,7 +23,9 @@ public sealed class Timekeeper(ReplicatedStore store, TimeProvider time)
             // What fails here is tried again in the next round.
             await time.NextPollAsync(Interval, cancellation);
             await TryAskAsync(cancellation);
-            if (store.Leadership.IsLeader && store.View is var view && view.Now - view.Time >= MaxPause)
+            var view = store.View;
+            var mustMeasureLoss = view.Volumes.Any(volume => volume.Lease is { ExpiredAt: null });
+            if (store.Leadership.IsLeader && (mustMeasureLoss || view.Now - view.Time >= MaxPause))
             {
                 await store.CommitAsync(view.WriteClockHistory(history => history), cancellation);
             }

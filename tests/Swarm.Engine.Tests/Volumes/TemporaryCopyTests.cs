@@ -14,7 +14,7 @@ using Swarm.Linux;
 namespace Swarm.Engine.Tests.Volumes;
 
 /// <summary>Copies the volume "data" in two rounds, on a file system that clones files and on one that does not.</summary>
-public sealed class TemporaryCopyTests : IDisposable
+public sealed partial class TemporaryCopyTests : IDisposable
 {
     private const string Name = "data";
 
@@ -181,11 +181,11 @@ public sealed class TemporaryCopyTests : IDisposable
         return volumes;
     }
 
-    private VolumeStore Open() =>
+    private VolumeStore Open(string? dataRoot = null) =>
         new(
             new EngineOptions
             {
-                DataRoot = Disk,
+                DataRoot = dataRoot ?? Disk,
                 ExecRoot = _folder["run"],
                 ShimCommand = [],
             },

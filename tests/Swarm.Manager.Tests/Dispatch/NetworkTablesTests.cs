@@ -281,8 +281,33 @@ public sealed class NetworkTablesTests
     }
 
     [Fact]
+    public void Replica_on_a_node_that_is_down_is_left_to_the_probes_of_the_others_however_long_that_lasts()
+    {
+        Change("n2", node => node with { Status = node.Status with { State = NodeState.Down, Since = _store.View.Now } });
+
+        Assert.Empty(GoneAfter(() => RunFor(new LossLoop(), 3600)));
+        Assert.Equal((false, true), (Net.Endpoints["t1"].IsSilent, Net.Endpoints["t2"].IsSilent));
+        Label("swarm.connections", "keep");
+        Assert.False(Net.Endpoints["t2"].IsSilent);
+    }
+
+    [Fact]
+    public void Task_ranks_behind_those_of_its_service_that_run_or_have_a_lower_slot()
+    {
+        var waiting = Task("new", "n3", "") with { Status = new() { State = TaskState.Assigned } };
+        Write(transaction => transaction.Create(waiting with { Slot = 9 }).Create(waiting with { Id = "next", Slot = 10 }));
+        Write(transaction => transaction.Create(waiting with { Id = "single", ServiceId = "db", Slot = 12 }));
+        Stop("t1");
+
+        var message = Session("n3").Item1.Next(_tables.Take())!;
+
+        Assert.Equal([("new", 1), ("next", 2), ("single", 0)], message.Tasks.Select(task => task.Id).Zip(message.Ranks));
+    }
+
+    [Fact]
     public void Node_is_lost_after_a_minute_and_for_a_returning_node_a_minute_after_its_return()
     {
+        MakeJobs();
         var loop = new LossLoop();
         foreach (var id in (string[])["n1", "n2"])
         {
@@ -307,6 +332,7 @@ public sealed class NetworkTablesTests
     [Fact]
     public void New_leader_lets_the_nodes_register_before_it_declares_one_lost()
     {
+        MakeJobs();
         Change("n2", node => node with { Status = node.Status with { State = NodeState.Down, Since = _store.View.Now } });
         _time.Advance(TimeSpan.FromMinutes(10));
         var loop = new LossLoop();
@@ -346,6 +372,10 @@ public sealed class NetworkTablesTests
         Assert.False(Net.Endpoints["t1"].IsServing);
         Assert.True(Net.Endpoints["t2"].IsServing);
     }
+
+    /// <summary>No node probes the tasks of jobs.</summary>
+    private void MakeJobs() =>
+        Write(all => _store.View.Tasks.Aggregate(all, (transaction, task) => transaction.Update(task with { JobIteration = 1 })));
 
     private List<string> GoneAfter(Action change, string observer = "n1")
     {

@@ -18,7 +18,7 @@ public sealed class VolumeLaws(SimulatedCluster world)
     /// <summary>False for tests in which data is left behind on purpose.</summary>
     public bool AreEnforced { get; set; } = true;
 
-    /// <summary>Only a replacement, which is always an operator's command, may lose orders.</summary>
+    /// <summary>Only a replacement may lose orders, and only an operator's may leave a task running (law 33).</summary>
     internal void OnChange(StoreView view, StoreChange change)
     {
         if (
@@ -30,8 +30,11 @@ public sealed class VolumeLaws(SimulatedCluster world)
                 .Machines.SelectMany(machine => machine.Volumes.Stored)
                 .First(copy => copy.Id == move.CopyId)
                 .Orders;
-            _givenUp.UnionWith(view.Tasks.Where(task => task.NodeId.Length > 0).Select(task => task.Id));
-            _givenUp.UnionWith(world.Machines.SelectMany(machine => machine.Executor.All));
+            if (move.Loss is null)
+            {
+                _givenUp.UnionWith(view.Tasks.Where(task => task.NodeId.Length > 0).Select(task => task.Id));
+                _givenUp.UnionWith(world.Machines.SelectMany(machine => machine.Executor.All));
+            }
         }
     }
 

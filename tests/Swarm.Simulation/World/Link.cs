@@ -25,6 +25,9 @@ public sealed class Link(SimulatedCluster world, string nodeId) : IDispatcherCli
 
     public bool AnnouncesShutdown { get; set; }
 
+    /// <summary>How long the machine is paused between the leader's next response to a heartbeat and reading it.</summary>
+    public TimeSpan NextResponseLag { get; set; }
+
     public void Cut()
     {
         IsCut = true;
@@ -69,7 +72,15 @@ public sealed class Link(SimulatedCluster world, string nodeId) : IDispatcherCli
     public async Task<HeartbeatResponse> HeartbeatAsync(HeartbeatRequest request, CancellationToken cancellation)
     {
         await PassAsync(cancellation);
-        return await world.LeadingDispatcher.HeartbeatAsync(Identity(), request, cancellation);
+        var response = await world.LeadingDispatcher.HeartbeatAsync(Identity(), request, cancellation);
+        if (NextResponseLag is { Ticks: > 0 } lag)
+        {
+            NextResponseLag = TimeSpan.Zero;
+            Stall();
+            await Task.Delay(lag, world.Time, CancellationToken.None);
+        }
+
+        return response;
     }
 
     public async Task UpdateTaskStatusAsync(UpdateTaskStatusRequest request, CancellationToken cancellation)

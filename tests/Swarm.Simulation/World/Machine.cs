@@ -17,6 +17,7 @@ public sealed class Machine
         Conditions = new ConditionBoard(world.Clocks.Of(() => id));
         Link = new Link(world, id);
         Executor = new ScriptedExecutor(world, id);
+        Leases = new ScriptedLeases(world, Executor);
         Networks = new ScriptedNetworks(world);
         Volumes = new ScriptedVolumes(world, this);
     }
@@ -28,6 +29,8 @@ public sealed class Machine
     public Link Link { get; }
 
     public ScriptedExecutor Executor { get; }
+
+    public ScriptedLeases Leases { get; }
 
     public ScriptedNetworks Networks { get; }
 
@@ -58,6 +61,7 @@ public sealed class Machine
         )
         {
             Conditions = Conditions,
+            Leases = Leases,
             ListVolumes = Volumes.ListInSessionAsync,
         };
         agent.Received += message => Volumes.Used = message.Volumes?.Select(volume => volume.Name).ToList() ?? Volumes.Used;

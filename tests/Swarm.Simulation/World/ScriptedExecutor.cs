@@ -70,6 +70,15 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
         }
     }
 
+    /// <summary>Kills a container at the end of its lease.</summary>
+    public void Expire(string taskId)
+    {
+        if (_containers.TryGetValue(taskId, out var container))
+        {
+            End(taskId, container, exitCode: 137, hasExpired: true);
+        }
+    }
+
     public Task<NodeDescription> DescribeAsync(CancellationToken cancellation) =>
         Task.FromResult(
             new NodeDescription
@@ -289,13 +298,13 @@ public sealed class ScriptedExecutor(SimulatedCluster world, string nodeId) : IT
         return Task.Delay(TimeSpan.FromMilliseconds(Math.Max(0, left)), world.Time, cancellation);
     }
 
-    private void End(string id, Container container, int exitCode)
+    private void End(string id, Container container, int exitCode, bool hasExpired = false)
     {
         if (container.IsRunning)
         {
             world.Checks.OnOrder(nodeId, container.Task);
             container.IsRunning = false;
-            container.Ended.TrySetResult(new TaskExit(Status(id, exitCode), ""));
+            container.Ended.TrySetResult(new TaskExit(Status(id, exitCode), "", IsExitUnknown: hasExpired));
         }
     }
 

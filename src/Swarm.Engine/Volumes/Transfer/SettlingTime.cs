@@ -25,6 +25,9 @@ internal sealed class SettlingTime(TimeProvider clock)
         return settled;
     }
 
+    /// <summary>Returns about what <see cref="TryBegin"/> would return now. It is good only for an estimate.</summary>
+    internal static SettlingTime? Foresee(string path) => StampsMappedWrites(path) ? new(TimeProvider.System) : null;
+
     /// <param name="seconds">The time of a file's last change, in seconds since 1970.</param>
     internal bool IsAfter(long seconds)
     {

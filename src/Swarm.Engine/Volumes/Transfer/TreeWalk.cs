@@ -17,6 +17,24 @@ internal static class TreeWalk
     /// <summary>Returns whether an error only means that a file was removed or replaced after it had been listed.</summary>
     internal static bool IsRace(int errno) => errno is ENOENT or ENOTDIR or ELOOP or EINVAL or ENXIO;
 
+    /// <summary>Opens a regular file. Returns <c>null</c> if it was removed or replaced after it had been listed.</summary>
+    internal static SafeFileHandle? OpenFile(SafeFileHandle folder, byte[] name, ulong inode)
+    {
+        var file = OpenAt(folder, name, O_NONBLOCK, out var errno);
+        if (file is null && !IsRace(errno))
+        {
+            throw Failure("open", name, errno);
+        }
+
+        if (file is not null && StatOf(file) is { Kind: S_IFREG } stat && stat.Inode == inode)
+        {
+            return file;
+        }
+
+        file?.Dispose();
+        return null;
+    }
+
     /// <summary>Returns the attributes that belong to the data. Labels of security modules belong to the machine.</summary>
     internal static IEnumerable<string> AttributesOf(SafeFileHandle folder, byte[] name) =>
         ExtendedAttributeCalls

@@ -102,13 +102,13 @@ internal static class VolumeConditions
     private static Condition? Diverged(VolumeMap map, ServiceVolume volume)
     {
         var (name, node) = (volume.Name, map.NameOfNode(volume.NodeId));
-        var diverged = volume.Others.Where(other => other.HasDiverged).OrderByDescending(other => (other.Size, other.Generation)).ToList();
+        var diverged = volume.Others.Where(other => other.HasDiverged).OrderByDescending(other => (other.Generation, other.Size)).ToList();
         if (diverged.Count == 0)
         {
             return null;
         }
 
-        var copy = $"{map.NameOfNode(diverged[0].NodeId)} --copy {VolumeTexts.ShortId(diverged[0])}";
+        var copy = $"{map.NameOfNode(diverged[0].NodeId)} --copy {VolumeTexts.ShortId(diverged[0].CopyId)}";
         var kind = diverged.Exists(other => other.SetAsideAt is null) ? "has diverged copies" : "has earlier data that is set aside";
         return Condition.Warning(
             Topic,
@@ -116,14 +116,14 @@ internal static class VolumeConditions
             $"volume {name} {kind}: service {map.UsersOf(volume).First().ServiceName} uses the one on node {node}, "
                 + $"and there is another on {VolumeTexts.Candidates(map, diverged)}",
             $"check that the service has the right data. If not, `swarm volume recover {name} --existing --node {copy}` switches "
-                + $"to the largest other copy and keeps both. If so, `swarm volume discard --force {name} {copy}` deletes it"
+                + $"to the newest other copy and keeps both. If so, `swarm volume discard --force {name} {copy}` deletes it"
         );
     }
 
     private static Condition LeftBehind(VolumeMap map, ServiceVolume volume, OtherVolumeCopy left)
     {
         var (name, node) = (volume.Name, map.NameOfNode(left.NodeId));
-        var copy = left.CopyId.Length > 0 ? $"{node} --copy {VolumeTexts.ShortId(left)}" : node;
+        var copy = left.CopyId.Length > 0 ? $"{node} --copy {VolumeTexts.ShortId(left.CopyId)}" : node;
         return Condition.Failure(
             Topic,
             name,

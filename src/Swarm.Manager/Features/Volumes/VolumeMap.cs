@@ -1,3 +1,4 @@
+using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Manager.Scheduling.State;
 using Swarm.Model;
@@ -157,6 +158,11 @@ public sealed class VolumeMap(StoreView view)
     internal IEnumerable<SwarmTask> MountersOf(string name, string nodeId) =>
         View.TasksOnNode(nodeId)
             .Where(task => task.Status.State is >= TaskState.Assigned and <= TaskState.Running && NamedVolume.IsMountedBy(task, name));
+
+    /// <summary>Returns the tasks that could outlast the volume's lease. One that has not been told to start needs none.</summary>
+    internal IEnumerable<SwarmTask> UnleasedOf(ServiceVolume volume) =>
+        MountersOf(volume.Name, volume.NodeId)
+            .Where(task => !NeverReleased.Is(task) && View.LeaseOf(volume)?.TaskIds.Contains(task.Id) != true);
 
     /// <summary>
     /// Returns a volume of the task whose copy on this node is about to be replaced or set aside, whether it binds or not.

@@ -49,6 +49,10 @@ internal static class VolumePhases
             _ => VolumePhase.Ready,
         };
 
+    /// <summary>Returns the volume's lease, unless it is of another node or from before a recovery of the managers.</summary>
+    internal static VolumeLease? LeaseOf(this StoreView view, ServiceVolume volume) =>
+        volume.Lease is { } lease && lease.NodeId == volume.NodeId && lease.Recoveries == (view.Cluster?.Recoveries ?? 0) ? lease : null;
+
     /// <summary>Returns whether tasks have written to the volume, whether its data can be found now or not.</summary>
     internal static bool HasData(this ServiceVolume volume) =>
         !volume.IsUnbound && (volume.NodeId.Length > 0 || volume.Doubt != VolumeDoubt.None);

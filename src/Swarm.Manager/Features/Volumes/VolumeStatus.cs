@@ -168,16 +168,20 @@ public sealed record VolumeStatus(
         [
             volume.Anonymous is { } mount ? $"anonymous, at {TerminalText.Printable(mount.Target)}" : null,
             map.IsUnwritten(volume) ? "no task has written to it" : null,
+            IsArmed(map, volume) ? $"switches after {volume.Lease!.Silence.TotalSeconds} s of silence" : null,
         ];
         return string.Join("; ", remarks.OfType<string>());
     }
+
+    private static bool IsArmed(VolumeMap map, ServiceVolume volume) =>
+        map.View.LeaseOf(volume) is { ExpiredAt: null } && volume.Standby?.TakenAt is not null && !map.UnleasedOf(volume).Any();
 
     private static VolumeStandby? DisplayedStandby(VolumeMap map, ServiceVolume volume) =>
         volume.Standby is { } standby ? standby with { TakenAt = map.View.TimeOfDay(standby.TakenAt) } : null;
 
     private static VolumeStatus Of(VolumeMap map, ServiceVolume volume, OtherVolumeCopy other)
     {
-        var facts = $"copy {VolumeTexts.ShortId(other)}" + (other.ModifiedAt is { } written ? $", last written {written:u}" : "");
+        var facts = $"copy {VolumeTexts.ShortId(other.CopyId)}" + (other.ModifiedAt is { } written ? $", last written {written:u}" : "");
         var (state, note) = other switch
         {
             _ when volume.Doubt != VolumeDoubt.None => (other.SetAsideAt is null ? "candidate" : "aside", facts),

@@ -76,7 +76,7 @@ internal static class VolumeTexts
         return string.Join(", or ", ways) + (mayRun ? "; before you give up the node, make sure that it is off" : "");
     }
 
-    internal static string ShortId(OtherVolumeCopy copy) => string.Concat(copy.CopyId.Take(6));
+    internal static string ShortId(string copyId) => string.Concat(copyId.Take(6));
 
     internal static string Candidates(VolumeMap map, IEnumerable<OtherVolumeCopy> copies) =>
         string.Join(

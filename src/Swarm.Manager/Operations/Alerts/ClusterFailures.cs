@@ -1,6 +1,7 @@
 using Swarm.Manager.Features.Sites;
 using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Features.Volumes.Moves;
+using Swarm.Manager.Features.Volumes.Switching;
 using Swarm.Manager.Inventory;
 using Swarm.Manager.Operations.Checkups;
 using Swarm.Model;
@@ -30,7 +31,9 @@ public static class ClusterFailures
         DataConditions.Topic,
         FloatingStatus.Topic,
         LaggingManagers.Topic,
+        LostWrites.Topic,
         StandbyPlan.Topic,
+        StandbySwitcher.Topic,
         VolumeConditions.Topic,
         ReceiverTopic,
     ];
@@ -86,6 +89,7 @@ public static class ClusterFailures
         {
             { IsWarning: false } => new(key, text, condition.Remedy, urgency) { Extent = 1 },
             { Topic: CertificateExpiry.Topic } => new(key, text, condition.Remedy),
+            { Topic: LostWrites.Topic } => new(key, text, condition.Remedy, Urgency.Immediate),
             { Topic: StandbyPlan.Topic } => Failure.Undecided(key),
             _ => null,
         };

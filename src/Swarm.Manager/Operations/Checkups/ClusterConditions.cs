@@ -48,20 +48,21 @@ internal sealed class ClusterConditions(IObjectStore store, ConditionBoard condi
 
     internal static void Report(StoreView view, ConditionBoard board, bool withVolumes = true)
     {
-        board.Replace("addresses", AddressUse.Of(view).Values.Where(IsCrowded).Select(Crowded));
-        board.Replace("overlap", Overlaps(view));
+        board.Replace(ClusterTopics.Addresses, AddressUse.Of(view).Values.Where(IsCrowded).Select(Crowded));
+        board.Replace(ClusterTopics.Overlap, Overlaps(view));
         if (withVolumes)
         {
             board.Replace(VolumeConditions.Topic, VolumeConditions.Of(view));
+            board.Replace(LostWrites.Topic, LostWrites.Of(view));
             board.Replace(DataRisks.Topic, DataRisks.Of(view));
         }
 
         board.Replace(DataConditions.Topic, DataConditions.Of(view));
         board.Replace(KeptTasks.Topic, KeptTasks.Conditions(view));
-        board.Replace("mtu", DifferentMtus(view));
-        board.Replace("role", view.Nodes.Where(node => node.Spec.Role != node.Role).Select(PendingRole));
+        board.Replace(ClusterTopics.Mtu, DifferentMtus(view));
+        board.Replace(ClusterTopics.Role, view.Nodes.Where(node => node.Spec.Role != node.Role).Select(PendingRole));
         board.Replace(AccessConditions.Topic, AccessConditions.Of(view));
-        board.Replace("site certificate", FailedOrders(view));
+        board.Replace(ClusterTopics.SiteCertificate, FailedOrders(view));
     }
 
     private static bool IsCrowded(AddressUse use) => use.Demand * 100 >= use.Capacity * CrowdedPercent;
@@ -71,8 +72,18 @@ internal sealed class ClusterConditions(IObjectStore store, ConditionBoard condi
         const string remedy = "remove services from it, or create it again with a larger --subnet";
         var name = use.Network.Annotations.Name;
         return use.Demand > use.Capacity
-            ? Condition.Failure("addresses", name, $"network {use.Name} has no address left, and tasks or services wait for one", remedy)
-            : Condition.Warning("addresses", name, $"network {use.Name} has allocated {CrowdedPercent}% or more of its addresses", remedy);
+            ? Condition.Failure(
+                ClusterTopics.Addresses,
+                name,
+                $"network {use.Name} has no address left, and tasks or services wait for one",
+                remedy
+            )
+            : Condition.Warning(
+                ClusterTopics.Addresses,
+                name,
+                $"network {use.Name} has allocated {CrowdedPercent}% or more of its addresses",
+                remedy
+            );
     }
 
     private static IEnumerable<Condition> Overlaps(StoreView view)
@@ -88,7 +99,7 @@ internal sealed class ClusterConditions(IObjectStore store, ConditionBoard condi
             from subnet in DefaultSubnets.Parse(network.Pools.Select(pool => pool.Subnet))
             from other in used.Where(other => other.Subnet.Overlaps(subnet)).Take(1)
             select Condition.Warning(
-                "overlap",
+                ClusterTopics.Overlap,
                 network.Annotations.Name,
                 $"network {network.Annotations.Name} ({subnet}) overlaps {other.Subnet} of node {other.Hostname}, "
                     + "so its containers cannot reach machines that have addresses in both",
@@ -106,7 +117,7 @@ internal sealed class ClusterConditions(IObjectStore store, ConditionBoard condi
         if (nodes is [var least, .., var most] && least.Mtu != most.Mtu)
         {
             yield return Condition.Warning(
-                "mtu",
+                ClusterTopics.Mtu,
                 "",
                 $"node {least.Hostname} has an MTU of {least.Mtu} and {most.Hostname} one of {most.Mtu}, "
                     + "so overlay networks can lose large UDP packets between them",
@@ -117,7 +128,7 @@ internal sealed class ClusterConditions(IObjectStore store, ConditionBoard condi
 
     private static Condition PendingRole(Node node) =>
         Condition.Warning(
-            "role",
+            ClusterTopics.Role,
             node.Id,
             $"the {(node.Role == NodeRole.Manager ? "demotion" : "promotion")} of node {node.Description.Hostname} is waiting",
             "the remaining managers must keep a quorum: start or demote those that swarm node ls shows as unreachable"
@@ -133,8 +144,8 @@ internal sealed class ClusterConditions(IObjectStore store, ConditionBoard condi
             own ??= SiteCertificate.Read(view.Secrets.Where(one => !one.Annotations.Labels.ContainsKey(SiteCertificate.DirectoryLabel)));
             var message = $"cannot get a certificate for {order.Host}: {order.Error}";
             yield return own.Exists(one => one.Covers(order.Host) && one.NotAfter > view.TimeOfDay(view.Now))
-                ? Condition.Warning("site certificate", order.Host, message, remedy)
-                : Condition.Failure("site certificate", order.Host, message, remedy);
+                ? Condition.Warning(ClusterTopics.SiteCertificate, order.Host, message, remedy)
+                : Condition.Failure(ClusterTopics.SiteCertificate, order.Host, message, remedy);
         }
     }
 }

@@ -1,4 +1,5 @@
 using Swarm.Manager.Allocation;
+using Swarm.Manager.Features.Volumes;
 using Swarm.Manager.Loops;
 using Swarm.Manager.Scheduling.Filters;
 using Swarm.Manager.Scheduling.State;
@@ -147,11 +148,11 @@ internal sealed class ServicePass(
         }
     }
 
-    /// <summary>The order to stop would hide that a job's task was never released, and the job would wait for its node in vain.</summary>
+    /// <summary>The order to stop would hide that a task was never released, and a job or a switch would wait for it in vain.</summary>
     private SwarmTask WithStopOrder(SwarmTask task, string reason, TaskState desired = TaskState.Shutdown)
     {
         var isUnused = task is { DesiredState: TaskState.Ready, Status.State: >= TaskState.Assigned and <= TaskState.Ready };
-        if (isUnused && Service is { Job: not null, Run: null })
+        if (isUnused && (Service is { Job: not null, Run: null } || new VolumeMap(View).Of(task).Any(volume => volume.Lease is not null)))
         {
             return NeverReleased.Mark(task.Stopped(reason));
         }

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using DotNext.Net.Cluster.Consensus.Raft;
 using Microsoft.Extensions.Logging;
 
@@ -5,12 +6,16 @@ namespace Swarm.Store.Consensus.Raft;
 
 /// <summary>
 /// Writes the log messages of the Raft core. In every round, up to 20 times a second, the core reports that a distant
-/// or slow member is behind. That message is logged at most once a minute.
+/// or slow member is behind. That message is logged at most once a minute. Its changes of state are for debugging only, because
+/// <see cref="ElectionLog"/> and <see cref="LeadershipTracker"/> report them with their reasons.
 /// </summary>
-internal sealed class CoreLogger(ILogger target, TimeProvider time) : ILogger
+internal sealed partial class CoreLogger(ILogger target, TimeProvider time) : ILogger
 {
     /// <summary>DotNext's event "Cluster member is too far behind the leader".</summary>
     internal const int SlowMember = 74044;
+
+    /// <summary>DotNext's event "Replication is failed", with which the leader searches for the end of each new follower's log.</summary>
+    private const int SearchesLog = 74015;
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
     private long? _written;
@@ -40,11 +45,16 @@ internal sealed class CoreLogger(ILogger target, TimeProvider time) : ILogger
         }
 
         // The core reports it as an error when a change of its role or its members ends an election or a round.
-        if (exception is OperationCanceledException or ObjectDisposedException or NotLeaderException)
+        var isInterrupted = exception is OperationCanceledException or ObjectDisposedException or NotLeaderException;
+        var isRoutine = logLevel == LogLevel.Information || eventId.Id == SearchesLog;
+        var level = isInterrupted || isRoutine ? LogLevel.Debug : logLevel;
+        if (target.IsEnabled(level))
         {
-            logLevel = LogLevel.Debug;
+            target.Log(level, eventId, state, exception, (values, failure) => Member().Replace(formatter(values, failure), "$1"));
         }
-
-        target.Log(logLevel, eventId, state, exception, formatter);
     }
+
+    /// <summary>Matches a <see cref="NodeEndPoint"/> as .NET prints it.</summary>
+    [GeneratedRegex(@"Unspecified/(\w+):0")]
+    private static partial Regex Member();
 }

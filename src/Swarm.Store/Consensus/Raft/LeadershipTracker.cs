@@ -74,7 +74,7 @@ internal sealed partial class LeadershipTracker(string nodeId, GuardedCluster cl
         if (_current != leadership)
         {
             _current = leadership;
-            LogLeadership(leadership.LeaderId ?? "none", leadership.Term, leadership.IsLeader);
+            Log(leadership);
             Changed?.Invoke(leadership);
 
             // Never disposed: it has no timer, and a concurrent read may be about to link to it. CancelAsync runs the
@@ -82,6 +82,28 @@ internal sealed partial class LeadershipTracker(string nodeId, GuardedCluster cl
             _ = Interlocked.Exchange(ref _tenure, new CancellationTokenSource()).CancelAsync();
         }
     }
+
+    private void Log(Leadership leadership)
+    {
+        switch (leadership.LeaderId)
+        {
+            case null:
+                LogNoLeader(leadership.Term);
+                break;
+            case var leader when leader == nodeId:
+                LogLeadership(leader, leadership.Term, leadership.IsLeader);
+                break;
+            case var leader:
+                LogFollowing(leader, leadership.Term);
+                break;
+        }
+    }
+
+    [LoggerMessage(2041, LogLevel.Information, "no leader is known in term {Term}")]
+    private partial void LogNoLeader(long term);
+
+    [LoggerMessage(2042, LogLevel.Information, "following {Leader} in term {Term}")]
+    private partial void LogFollowing(string leader, long term);
 
     [LoggerMessage(2011, LogLevel.Information, "{Leader} is the leader in term {Term} (ready: {Ready})")]
     private partial void LogLeadership(string leader, long term, bool ready);

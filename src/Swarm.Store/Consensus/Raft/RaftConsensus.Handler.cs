@@ -76,6 +76,11 @@ public sealed partial class RaftConsensus
         }
 
         var answer = await _cluster.OnAppendAsync(caller, append);
+        if (append.Term == _log.Term)
+        {
+            Elections.HearFrom(caller);
+        }
+
         if (_tracker.Current.Term != _log.Term)
         {
             // The core does not report a change if this node missed a term without this leader.

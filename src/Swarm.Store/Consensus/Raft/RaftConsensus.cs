@@ -65,6 +65,7 @@ public sealed partial class RaftConsensus : IConsensus
         _time = time;
         _logger = loggers.CreateLogger<RaftConsensus>();
         _health = new DiskHealth(time, _logger);
+        Elections = new ElectionLog(options.NodeId, time, _logger);
         var matches = new MatchTable();
         _files = RaftFiles.Open(options, disk);
         try
@@ -95,7 +96,7 @@ public sealed partial class RaftConsensus : IConsensus
             matches,
             _machine.Open,
             IsLeader,
-            new Ballot(() => _cluster!.Members.Count),
+            new Ballot(() => _cluster!.Members.Count, Elections),
             Abstains,
             _announcements.Set
         );
@@ -140,6 +141,8 @@ public sealed partial class RaftConsensus : IConsensus
     public string NodeId => _options.NodeId;
 
     internal RaftLog Log => _log;
+
+    internal ElectionLog Elections { get; }
 
     internal long LastIndex => _log.LastIndex;
 
@@ -191,6 +194,7 @@ public sealed partial class RaftConsensus : IConsensus
             // DotNext lets a single member lead in its old term without an election, but another node may have led in
             // that term.
             _log.Vote(_log.Term + 1, MemberBytes.Of(NodeId));
+            Elections.HearFrom(NodeId);
         }
 
         await _cluster.StartAsync(cancellation);

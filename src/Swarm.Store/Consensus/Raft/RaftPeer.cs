@@ -98,42 +98,30 @@ internal sealed partial class RaftPeer(string nodeId, RaftPeer.Shared shared) : 
         var round = shared.Ballot.Join(RaftKind.Vote, term, nodeId);
         if (!IsRemote)
         {
-            await shared.Ballot.GrantedAsync(round);
+            await shared.Ballot.CountAsync(round, nodeId, isGranted: true);
             return new Result<bool> { Term = term, Value = true };
         }
 
         Volatile.Write(ref _currentAt, shared.Time.GetTimestamp());
-        var request = new WireWriter().Byte((byte)RaftKind.Vote).Number(term).Number(lastLogIndex).Number(lastLogTerm).Written;
-        var result = ReadVote(await CallAsync(request, shared.Options.VoteTimeout, token, round.Decision.Token));
-        if (result.Value)
-        {
-            await shared.Ballot.GrantedAsync(round);
-        }
-
+        var result = ReadVote(await AskForVoteAsync(round, lastLogIndex, lastLogTerm, token));
+        await shared.Ballot.CountAsync(round, nodeId, result.Value);
         return result;
     }
 
     public async Task<Result<PreVoteResult>> PreVoteAsync(long term, long lastLogIndex, long lastLogTerm, CancellationToken token)
     {
         var round = shared.Ballot.Join(RaftKind.PreVote, term, nodeId);
-        if (!IsRemote)
+        var result = new Result<PreVoteResult> { Term = term, Value = PreVoteResult.Accepted };
+        if (IsRemote)
         {
-            if (shared.Abstains())
-            {
-                return new Result<PreVoteResult> { Term = term, Value = PreVoteResult.RejectedByLeader };
-            }
-
-            await shared.Ballot.GrantedAsync(round);
-            return new Result<PreVoteResult> { Term = term, Value = PreVoteResult.Accepted };
+            result = ReadPreVote(await AskForVoteAsync(round, lastLogIndex, lastLogTerm, token));
+        }
+        else if (shared.Abstains())
+        {
+            result = result with { Value = PreVoteResult.RejectedByLeader };
         }
 
-        var request = new WireWriter().Byte((byte)RaftKind.PreVote).Number(term).Number(lastLogIndex).Number(lastLogTerm).Written;
-        var result = ReadPreVote(await CallAsync(request, shared.Options.VoteTimeout, token, round.Decision.Token));
-        if (result.Value == PreVoteResult.Accepted)
-        {
-            await shared.Ballot.GrantedAsync(round);
-        }
-
+        await shared.Ballot.CountAsync(round, nodeId, result.Value == PreVoteResult.Accepted);
         return result;
     }
 
@@ -206,6 +194,21 @@ internal sealed partial class RaftPeer(string nodeId, RaftPeer.Shared shared) : 
     {
         var reader = new WireReader(answer[(sizeof(long) + 1)..]);
         return reader.Number();
+    }
+
+    /// <summary>Counts the member as silent if it does not answer.</summary>
+    private async Task<ReadOnlyMemory<byte>> AskForVoteAsync(Ballot.Round round, long lastIndex, long lastTerm, CancellationToken token)
+    {
+        var request = new WireWriter().Byte((byte)round.Kind).Number(round.Begun.Term).Number(lastIndex).Number(lastTerm).Written;
+        try
+        {
+            return await CallAsync(request, shared.Options.VoteTimeout, token, round.Decision.Token);
+        }
+        catch (MemberUnavailableException)
+        {
+            await shared.Ballot.CountAsync(round, nodeId, isGranted: null);
+            throw;
+        }
     }
 
     /// <param name="decided">Cancelled when the reply no longer matters because other members have decided.</param>

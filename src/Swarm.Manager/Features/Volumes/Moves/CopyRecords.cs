@@ -88,7 +88,26 @@ internal static class CopyRecords
             && !map.UsersOf(volume).Any(task => task.ServiceName == user.ServiceName)
         );
         var others = survey.SelectMany(node => OthersOn(node, volume, map, review, now)).Concat(review.Vanished(volume)).Take(MaxOthers);
-        return volume with { Users = users, Others = [.. others], Standby = Confirmed(volume.Standby, survey) };
+        return volume with
+        {
+            Users = users,
+            Others = [.. others],
+            Standby = Confirmed(volume.Standby, survey),
+            Loss = Unsettled(map, volume, survey),
+        };
+    }
+
+    /// <summary>A loss is reported until the copy with its writes is gone, or is the data again.</summary>
+    private static VolumeLoss? Unsettled(VolumeMap map, ServiceVolume volume, NodeCopies[] survey)
+    {
+        if (volume.Loss is not { } loss)
+        {
+            return null;
+        }
+
+        var node = Array.Find(survey, node => node.NodeId == loss.NodeId && node.Error is null);
+        var isGone = map.View.Nodes.Find(loss.NodeId) is null || node?.Copies.Any(copy => copy.Id == loss.CopyId) == false;
+        return isGone || volume.Identity?.CopyId == loss.CopyId ? null : loss;
     }
 
     /// <summary>A standby that its node no longer has must not be promised.</summary>

@@ -63,6 +63,8 @@ internal static class MoveSteps
             // A task may have made its first write as it stopped, so the new node must look again.
             Writes = !isReplacement && volume.Writes == VolumeWrites.Seen ? VolumeWrites.Seen : VolumeWrites.Unknown,
             FirstTaskId = "",
+            Lease = null,
+            Loss = move.Loss ?? volume.Loss,
             Move = null,
             Failure = null,
         };

@@ -67,6 +67,12 @@ internal static class MoveWaits
     /// <summary>A job waits for a node that is down without limit, but the recovery of that node's volumes must go on.</summary>
     internal static bool HaveTasksStopped(StoreView view, List<ServiceVolume> volumes)
     {
+        // The end of a lease is certain to come, so an operator's recovery waits for it too.
+        if (volumes.Exists(volume => NodeHealth.IsLost(view.Nodes.Find(volume.NodeId)) && view.LeaseOf(volume) is { ExpiredAt: null }))
+        {
+            return false;
+        }
+
         var map = new VolumeMap(view);
         return volumes
             .SelectMany(volume => map.MountersOf(volume.Name, volume.NodeId).Concat(map.MountersOf(volume.Name, volume.Move!.TargetNodeId)))

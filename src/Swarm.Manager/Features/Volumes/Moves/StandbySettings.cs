@@ -11,6 +11,9 @@ internal sealed record StandbySettings(TimeSpan Interval, TimeSpan FreezeLimit)
 {
     internal const string Label = $"{VolumeLabel.Name}.{Standby}";
 
+    /// <summary>The setting that asks for an automatic switch.</summary>
+    internal const string Switch = "switch";
+
     internal static readonly TimeSpan DefaultFreezeLimit = TimeSpan.FromSeconds(5);
 
     /// <summary>The time after which a pass reads both copies whole, and so repairs what the times of files do not show.</summary>
@@ -28,7 +31,7 @@ internal sealed record StandbySettings(TimeSpan Interval, TimeSpan FreezeLimit)
         foreach (var labels in VolumeLabel.PlacesIn(spec))
         {
             var group = new LabelGroup(labels, VolumeLabel.Name);
-            group.EnsureOnly(Standby, Freeze, VolumeLabel.Disposable);
+            group.EnsureOnly(Standby, Freeze, Switch, VolumeLabel.Disposable);
             group.Duration(Standby, TimeSpan.FromSeconds(1));
             group.Duration(Freeze, TimeSpan.FromSeconds(1));
         }
@@ -37,16 +40,20 @@ internal sealed record StandbySettings(TimeSpan Interval, TimeSpan FreezeLimit)
     /// <summary>Returns the strictest settings among a group's labels, or <c>null</c> if none asks for a standby.</summary>
     internal static StandbySettings? Of(VolumeMap map, VolumeGroup group)
     {
-        var all = group
-            .Users.SelectMany(user => map.ClaimsOf(user).Select(claim => claim.Mount.VolumeLabels).Append(user.ServiceLabels))
-            .ToList();
-        if (all.Min(labels => Read(labels, Standby)) is not { } interval)
+        var all = LabelsOf(map, group).ToList();
+        if (all.Min(IntervalIn) is not { } interval)
         {
             return null;
         }
 
         return new StandbySettings(interval, all.Min(labels => Read(labels, Freeze)) ?? DefaultFreezeLimit);
     }
+
+    /// <summary>Returns the labels of the group's services, and of their mounts.</summary>
+    internal static IEnumerable<ImmutableSortedDictionary<string, string>> LabelsOf(VolumeMap map, VolumeGroup group) =>
+        group.Users.SelectMany(user => map.ClaimsOf(user).Select(claim => claim.Mount.VolumeLabels).Append(user.ServiceLabels));
+
+    internal static TimeSpan? IntervalIn(ImmutableSortedDictionary<string, string> labels) => Read(labels, Standby);
 
     private static TimeSpan? Read(ImmutableSortedDictionary<string, string> labels, string setting) =>
         LabelDuration.Parse(new LabelGroup(labels, VolumeLabel.Name).Text(setting));

@@ -104,7 +104,15 @@ public sealed partial class VolumeControl
     }
 
     /// <summary>Makes the standby of a volume its current copy, together with those of the other volumes of its tasks.</summary>
-    public async Task<(string VolumeId, string NodeId)> PromoteAsync(string volume, CancellationToken cancellation)
+    public Task<(string VolumeId, string NodeId)> PromoteAsync(string volume, CancellationToken cancellation) =>
+        PromoteAsync(volume, lossOf: (_, _) => null, cancellation);
+
+    /// <param name="lossOf">Returns what an automatic switch gives up of a volume. It may refuse the commit.</param>
+    internal async Task<(string VolumeId, string NodeId)> PromoteAsync(
+        string volume,
+        Func<VolumeMap, ServiceVolume, VolumeLoss?> lossOf,
+        CancellationToken cancellation
+    )
     {
         var map = new VolumeMap(await store.ReadAsync(cancellation));
         var found = Find(map, volume);
@@ -144,10 +152,14 @@ public sealed partial class VolumeControl
         await CommitAsync(
             view =>
             {
-                var begun = members
-                    .Zip(copies, (member, copy) => Adopt(new VolumeMap(view), member.Id, nodeId, copy.Id, copy.DataId))
-                    .ToList();
-                return begun.Select(member => member with { Move = member.Move! with { Id = begun[0].Move!.Id } });
+                var now = new VolumeMap(view);
+                var begun = members.Zip(copies, (member, copy) => Adopt(now, member.Id, nodeId, copy.Id, copy.DataId)).ToList();
+                return begun.Select(member =>
+                    member with
+                    {
+                        Move = member.Move! with { Id = begun[0].Move!.Id, Loss = lossOf(now, Find(now, member.Id)) },
+                    }
+                );
             },
             cancellation
         );

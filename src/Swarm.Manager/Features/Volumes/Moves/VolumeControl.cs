@@ -12,6 +12,9 @@ public sealed partial class VolumeControl(IObjectStore store, VolumeDialer? dial
 {
     private readonly VolumeNodes _nodes = new(store, dial);
 
+    internal VolumeControl(IObjectStore store, VolumeNodes nodes, TimeProvider time)
+        : this(store, dial: null, time) => _nodes = nodes;
+
     internal VolumeNodes Nodes => _nodes;
 
     public Task SetPolicyAsync(bool waits, CancellationToken cancellation) =>
@@ -26,12 +29,12 @@ public sealed partial class VolumeControl(IObjectStore store, VolumeDialer? dial
         var before = await store.ReadAsync(cancellation);
         var survey = await _nodes.SurveyAsync(new CopyQuery { Measures = measures }, cancellation);
         await CopyRecords.UpdateAsync(store, before, survey, time, cancellation);
-        var map = new VolumeMap(store.View);
-        var missing = survey
-            .Where(node => node.Error is not null)
-            .Select(node => $"node {map.NameOfNode(node.NodeId)} did not list its volumes: {node.Error}");
-        return (VolumeStatus.Of(map, survey), [.. missing]);
+        return new VolumeSurvey(survey).ListIn(store.View);
     }
+
+    /// <summary>Asks the nodes for their copies. It changes no record, and needs no leader.</summary>
+    public async Task<VolumeSurvey> SurveyAsync(CancellationToken cancellation) =>
+        new(await _nodes.SurveyAsync(new CopyQuery(), cancellation));
 
     public async Task<VolumeStatus> InspectAsync(string volume, CancellationToken cancellation)
     {
