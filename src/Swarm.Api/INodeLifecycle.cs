@@ -4,6 +4,7 @@ using Swarm.Manager.Membership.Certificates;
 using Swarm.Manager.Operations.Logs;
 using Swarm.Model;
 using Swarm.Store;
+using Swarm.Store.Inspection;
 
 namespace Swarm.Api;
 
@@ -23,6 +24,9 @@ public interface INodeLifecycle
 
     /// <summary>Is shared with the web page. Is <c>null</c> if this node is not a manager.</summary>
     PlanQueue? Plans { get; }
+
+    /// <summary>Is <c>null</c> on a node that is not a manager.</summary>
+    ReplicaInspection? Inspection { get; }
 
     /// <summary>The port of this manager's registry; <c>null</c> if the node serves none.</summary>
     ServedPort? RegistryPort { get; }

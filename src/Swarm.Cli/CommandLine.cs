@@ -233,8 +233,8 @@ public sealed class CommandLine(string program, Func<IReadOnlyList<OwnCommand>> 
             files = ":0";
         var candidates = new Candidates(session, _tree, _ownCommands.Value);
         var finding =
-            words.Count > 1 && FindOwn(words[0])?.Manual is { } manual
-                ? OwnCandidates.FindAsync(manual(), [.. words.Skip(1)], candidates, cancellation)
+            words.Count > 1 && FindOwn(words[0]) is { Manual: not null } own
+                ? OwnCandidates.FindAsync(own, words, candidates, cancellation)
                 : candidates.FindAsync(words, cancellation);
 
         // Others choose the names of objects. A line feed in one would begin another candidate.

@@ -1,18 +1,19 @@
 namespace Swarm.Cli;
 
-/// <summary>Completes the subcommands and flags of an <see cref="OwnCommand"/> from its manual.</summary>
+/// <summary>Completes the subcommands, flags and values of an <see cref="OwnCommand"/>.</summary>
 internal static class OwnCandidates
 {
-    /// <param name="words">The words after the command's name. The last is the one to complete, and may be empty.</param>
+    /// <param name="words">The words from the command's name on. The last is the one to complete, and may be empty.</param>
     /// <param name="objects">Completes the names of the engine's objects.</param>
     public static async Task<IReadOnlyList<(string Text, string Description)>> FindAsync(
-        CommandManual command,
+        OwnCommand own,
         IReadOnlyList<string> words,
         Candidates objects,
         CancellationToken cancellation
     )
     {
-        foreach (var word in words.SkipLast(1))
+        var command = own.Manual!();
+        foreach (var word in words.Skip(1).SkipLast(1))
         {
             command = command.Commands.FirstOrDefault(inner => inner.Name == word) ?? command;
         }
@@ -25,13 +26,16 @@ internal static class OwnCandidates
 
         IEnumerable<(string Text, string Description)> found = last.StartsWith('-')
             ? command.Options.Select(option => (LongName(option.Name), option.Text))
-            : command.Commands.Select(inner => (inner.Name, inner.Summary));
+            : ValuesOr(command.Commands.Select(inner => (inner.Name, inner.Summary)));
         return
         [
             .. found
                 .Where(candidate => candidate.Text.StartsWith(last, StringComparison.Ordinal))
                 .OrderBy(candidate => candidate.Text, StringComparer.Ordinal),
         ];
+
+        IEnumerable<(string, string)> ValuesOr(IEnumerable<(string, string)> commands) =>
+            own.Values([.. words.SkipLast(1)]).Select(value => (value, "")).ToList() is [_, ..] values ? values : commands;
     }
 
     /// <summary>Returns --workers for "-w, --workers int".</summary>

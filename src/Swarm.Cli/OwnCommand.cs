@@ -14,4 +14,7 @@ public sealed record OwnCommand(string Name, string Summary, Func<IReadOnlyList<
 
     /// <summary>Describes the command for its manual pages and for completion; <c>null</c> if it has none.</summary>
     public Func<CommandManual>? Manual { get; init; }
+
+    /// <summary>Returns the values that completion offers after some words, which begin with the command's name.</summary>
+    public Func<IReadOnlyList<string>, IEnumerable<string>> Values { get; init; } = static _ => [];
 }

@@ -79,6 +79,14 @@ public sealed partial class EngineClient
     public Task<Wire.ConsensusState> ConsensusAsync(bool digest, CancellationToken cancellation) =>
         GetAsync("/swarm/consensus" + new QueryString().Add("digest", digest), Wire.SwarmJson.Default.ConsensusState, cancellation);
 
+    /// <summary>Returns the state of this manager's replica, with the latest entries of its log.</summary>
+    public Task<Wire.ConsensusState> ConsensusLogAsync(int entries, CancellationToken cancellation) =>
+        GetAsync($"/swarm/consensus?entries={entries}", Wire.SwarmJson.Default.ConsensusState, cancellation);
+
+    /// <summary>Returns the same for this manager and each other one that it reaches. It needs no quorum.</summary>
+    public Task<IReadOnlyList<Wire.ConsensusState>> ConsensusOfManagersAsync(int entries, CancellationToken cancellation) =>
+        GetAsync($"/swarm/consensus/managers?entries={entries}", Wire.SwarmJson.Default.IReadOnlyListConsensusState, cancellation);
+
     /// <summary>Returns the unlock key (SWMKEY-1-...), or an empty string if autolock is off.</summary>
     public async Task<string> UnlockKeyAsync(CancellationToken cancellation) =>
         (await GetAsync("/swarm/unlockkey", Wire.SwarmJson.Default.UnlockKeyResponse, cancellation)).UnlockKey;

@@ -156,6 +156,8 @@ public sealed class FakeNode(MemoryStore store) : INodeLifecycle
 
     public ImageFollower? Follower { get; set; }
 
+    public Swarm.Store.Inspection.ReplicaInspection? Inspection => null;
+
     public SwarmInit? Init { get; private set; }
 
     public SwarmJoin? Join { get; private set; }

@@ -25,7 +25,8 @@ public sealed class ReaderRoutesTests
         // They make the node call other machines.
         "/images/search /distribution/{name}/json /distribution/{**path} /networks/{id}/check /system/checkup /swarm/image",
         // No reader is known to need them.
-        "/autoupdates /services/{id}/autoupdate /swarm/cleanup-policy /swarm/volume-policy /swarm/consensus /swarm/recovery",
+        "/autoupdates /services/{id}/autoupdate /swarm/cleanup-policy /swarm/volume-policy /swarm/recovery",
+        "/swarm/consensus /swarm/consensus/managers",
         "/swarm/encryption",
         "/swarm/content /swarm/data /swarm/volumes /swarm/volumes/{name} /plugins /plugins/{**name} /metrics /metrics/targets",
     ];

@@ -19,7 +19,9 @@ public sealed record HostFacts
 
     /// <summary>The architecture in Go's notation: amd64, arm64.</summary>
     public string Architecture { get; init; } = "";
-    public int Cpus { get; init; }
+
+    /// <summary>A node of a lab can have a part of a processor.</summary>
+    public double Cpus { get; init; }
     public long MemoryBytes { get; init; }
 
     public static HostFacts Read()

@@ -170,7 +170,7 @@ internal static class SystemEndpoints
             OSType = "linux",
             Architecture = facts.Host.Machine,
             IndexServerAddress = "https://index.docker.io/v1/",
-            NCPU = facts.Host.Cpus,
+            NCPU = (int)Math.Ceiling(facts.Host.Cpus),
             MemTotal = facts.Host.MemoryBytes,
             DockerRootDir = facts.DataRoot,
             Name = facts.Host.Hostname,

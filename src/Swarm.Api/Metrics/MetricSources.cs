@@ -11,7 +11,7 @@ public sealed record MetricSources(INodeLifecycle Node, ContainerEngine Containe
 
     internal void Write(PrometheusText text)
     {
-        NodeMetrics.WriteNode(text, Node.State);
+        NodeMetrics.WriteNode(text, Node.State, Containers.Usage.OfNode());
         NodeMetrics.WriteConditions(text, Conditions.Current);
         if (Node.Store is { } store)
         {

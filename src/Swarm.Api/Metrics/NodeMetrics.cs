@@ -10,7 +10,7 @@ internal static class NodeMetrics
 {
     private const string ServiceNameLabel = "com.docker.swarm.service.name";
 
-    internal static void WriteNode(PrometheusText text, NodeSwarmState state)
+    internal static void WriteNode(PrometheusText text, NodeSwarmState state, MachineLoad machine)
     {
         text.Gauge("swarm_node_info", "The ids of this node and its cluster");
         if (state.NodeId.Length > 0)
@@ -19,7 +19,6 @@ internal static class NodeMetrics
         }
 
         text.Gauge("swarm_node_manager", "Whether this node is a manager").Add(state.ControlAvailable ? 1 : 0);
-        var machine = MachineLoad.Read();
         text.Counter("swarm_node_cpu_seconds_total", "Busy time of all processors of the machine").Add(machine.CpuTime.TotalSeconds);
         text.Gauge("swarm_node_memory_used_bytes", "Memory of the machine that is not available").Add(machine.MemoryBytes);
     }

@@ -63,10 +63,9 @@ internal static class NodeMapping
 
     /// <summary>Docker's clients show only the message, so it includes the conditions.</summary>
     internal static string MessageOf(NodeStatus status) =>
-        string.Join(
-            "; ",
-            status.Conditions.Select(one => $"{one.Message} ({one.Remedy})").Prepend(status.Message).Where(text => text != "")
-        );
+        string.Join("; ", status.Conditions.Select(TextOf).Prepend(status.Message).Where(text => text != ""));
+
+    internal static string TextOf(Condition condition) => $"{condition.Message} ({condition.Remedy})";
 
     private static Wire.ReportedCondition Write(Condition condition) =>
         new(condition.Topic, condition.Subject, condition.Level, condition.Message, condition.Remedy, condition.Since.UtcDateTime);

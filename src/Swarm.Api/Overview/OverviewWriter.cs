@@ -4,6 +4,7 @@ using Swarm.Api.Volumes;
 using Swarm.Manager.Control;
 using Swarm.Manager.Features.Scaling;
 using Swarm.Manager.Features.Volumes;
+using Swarm.Manager.Operations.Checkups;
 using Swarm.Manager.Operations.Load;
 using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
@@ -34,6 +35,10 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
         return new Wire.ClusterOverview(leadership.LeaderId is not null, [.. nodes], services, tasks)
         {
             Volumes = [.. VolumeStatus.Of(view).Select(volume => ClusterVolumeEndpoints.Write(volume, now))],
+            Notes =
+            [
+                .. view.Nodes.SelectMany(node => node.Status.Conditions).Where(ClusterTopics.Cover).Select(NodeMapping.TextOf).Distinct(),
+            ],
         };
     }
 
@@ -54,6 +59,7 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
     {
         var usage = load.Nodes.GetValueOrDefault(node.Id);
         var reserved = NodeReservations.Of(view, node);
+        var own = node.Status with { Conditions = node.Status.Conditions.RemoveAll(ClusterTopics.Cover) };
         return new Wire.NodeOverview(
             node.Id,
             node.Description.Hostname,
@@ -65,7 +71,7 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
             node.Description.Resources.NanoCpus / 1e9,
             usage?.MemoryBytes,
             node.Description.Resources.MemoryBytes,
-            load.Errors.TryGetValue(node.Id, out var error) ? $"no figures: {error}" : NodeMapping.MessageOf(node.Status)
+            load.Errors.TryGetValue(node.Id, out var error) ? $"no figures: {error}" : NodeMapping.MessageOf(own)
         )
         {
             ReservedCpus = reserved.NanoCpus / 1e9,
@@ -96,7 +102,16 @@ public sealed class OverviewWriter(StoreView view, Leadership leadership, Cluste
             load.Requests.TryGetValue(service.Id, out var requests) ? requests : null,
             rows.Sum(row => row.Restarts),
             string.Join("; ", notes.OfType<string>())
-        );
+        )
+        {
+            Completed = service.Spec.Mode.IsJob() ? status.CompletedTasks : null,
+            Completions = service.Spec.Mode switch
+            {
+                ServiceMode.ReplicatedJob => service.Spec.TotalCompletions,
+                ServiceMode.GlobalJob => status.DesiredTasks + status.CompletedTasks,
+                _ => null,
+            },
+        };
     }
 
     private static bool IsToldBy(string? update, string note) =>

@@ -74,36 +74,17 @@ public static class RevisionEndpoints
         CancellationToken cancellation
     )
     {
-        var (service, target) = await CheckAsync(access, id, revision, cancellation);
-        await access.Services.RollbackAsync(service.Id, version, revision, cancellation);
-        var settings = SpecParts.Changed(service.Spec, target.Spec).Where(part => part.Of == PartOf.Settings).Select(SpecChanges.NameOf);
-        var restored = string.Join(", ", settings) is [_, ..] names ? $"the rollback restores these settings: {names}" : null;
-        var isRejected = target.Revision != service.History.Current && service.History.Find(target.Revision) is { IsRejected: true };
-        var rejected = isRejected
-            ? $"revision {target.Revision} was rejected by an earlier rollback: 'service history' lists the others"
-            : null;
-        string[] warnings = [.. new[] { rejected, restored }.OfType<string>()];
-        return warnings.Length > 0 ? warnings : null;
+        var plan = await CheckAsync(access, id, revision, cancellation);
+        await access.Services.RollbackAsync(plan.Service.Id, version, revision, cancellation);
+        return plan.Warnings.ToArray() is [_, ..] warnings ? warnings : null;
     }
 
-    /// <summary>Refuses a rollback that cannot succeed, such as one that cannot restore the files of a project.</summary>
-    private static async Task<(Model.Service, WayBack)> CheckAsync(
-        ManagerAccess access,
-        string id,
-        int? revision,
-        CancellationToken cancellation
-    )
+    private static async Task<RollbackPlan> CheckAsync(ManagerAccess access, string id, int? revision, CancellationToken cancellation)
     {
         var view = await access.ReadAsync(cancellation);
-        var service = OlderServices.Adopted(view.Service(id));
-        var target = RollbackTarget.Of(service, revision);
-        RollbackTarget.Check(view, service, target.Spec);
-        if (Model.ProjectLabels.AreIn(target.Spec.Task))
-        {
-            await access.Tasks.Paths.CheckRollbackAsync(service, target.Spec, cancellation);
-        }
-
-        return (service, target);
+        var plan = RollbackPlan.Of(view.Service(id), revision);
+        await plan.CheckAsync(view, () => access.Tasks.Paths, cancellation);
+        return plan;
     }
 
     private static int RevisionIn(HttpContext context)
@@ -137,12 +118,12 @@ public static class RevisionEndpoints
     private static async Task PlanAsync(HttpContext context, ManagerAccess access)
     {
         int? revision = context.QueryString("revision") == "" ? null : RevisionIn(context);
-        var (service, target) = await CheckAsync(access, context.RouteString("id"), revision, context.RequestAborted);
+        var rollback = await CheckAsync(access, context.RouteString("id"), revision, context.RequestAborted);
         var plan = new ServiceRollbackPlan
         {
-            Revision = target.Revision,
-            Image = target.Spec.Task.Container.Image,
-            Changes = [.. SpecChanges.InDetail(service.Spec, target.Spec)],
+            Revision = rollback.Target.Revision,
+            Image = rollback.Target.Spec.Task.Container.Image,
+            Changes = [.. rollback.Changes],
         };
         await context.WriteJsonAsync(plan, SwarmJson.Default.ServiceRollbackPlan);
     }

@@ -10,8 +10,11 @@ using Swarm.Model;
 namespace Swarm.Api.Sites;
 
 /// <summary>/proxy, an extension of Docker's API: the sites, certificates and settings of the HTTP proxy.</summary>
-internal static class ProxyEndpoints
+public static class ProxyEndpoints
 {
+    public static ProxyAddress[] AddressesOf(Store.StoreView view, DateTimeOffset now) =>
+        [.. SiteStatus.Of(view, now).Select(status => Describe(status, view))];
+
     internal static void Map(IEndpointRouteBuilder routes, ManagerAccess access, TimeProvider time)
     {
         routes.MapGet("/proxy", async context =>
@@ -20,7 +23,7 @@ internal static class ProxyEndpoints
             var info = new ProxyInfo
             {
                 Spec = Describe(view.Cluster?.Proxy ?? new ClusterProxy()),
-                Addresses = [.. SiteStatus.Of(view, time.GetUtcNow()).Select(status => Describe(status, view))],
+                Addresses = AddressesOf(view, time.GetUtcNow()),
                 LimitsAccess = true,
                 Floating = [.. (await access.Tasks.Floating.StatusAsync(view, context.RequestAborted)).Select(Describe)],
             };

@@ -26,8 +26,9 @@ internal static class FailedOutput
             return [$"(a secret of the job is gone, and cannot be masked: swarm service logs {task.ServiceName} shows its output)"];
         }
 
-        var values = ProjectLabels.ValuesToMask(secrets.OfType<Secret>());
-        var lines = SecretValues.Mask(text.ToString(), values).Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
+        var values = ProjectLabels.ValuesToMask(secrets.OfType<Secret>()).ToList();
+        var visible = TerminalText.Visible(text.ToString(), output => SecretValues.Mask(output, values));
+        var lines = visible.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         return [.. lines.Concat(missing.Select(problem => $"({problem})")).Select(TerminalText.Printable)];
     }
 }

@@ -14,7 +14,7 @@ using Swarm.Manager.Inventory;
 namespace Swarm.Api.Volumes;
 
 /// <summary>The routes below /swarm/volumes, an extension of Docker's API (docs/reference/volumes.md#api).</summary>
-internal static class ClusterVolumeEndpoints
+public static class ClusterVolumeEndpoints
 {
     private const string Wait = "wait",
         Failover = "failover";
@@ -45,7 +45,7 @@ internal static class ClusterVolumeEndpoints
         routes.MapPost("/swarm/volume-policy", context => SetPolicyAsync(context, access));
     }
 
-    internal static ClusterVolume Write(VolumeStatus volume, DateTimeOffset now) =>
+    public static ClusterVolume Write(VolumeStatus volume, DateTimeOffset now) =>
         new(
             volume.Id,
             volume.Name,

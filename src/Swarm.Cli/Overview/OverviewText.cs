@@ -36,6 +36,7 @@ internal static class OverviewText
     internal static List<OverviewLine> Tables(ClusterOverview cluster, OverviewOrder order) =>
         [
             .. Table(Columns.Nodes, Sorted(cluster.Nodes, order, node => (node.Cpus, node.Memory, 0))),
+            .. (cluster.Notes ?? []).Select(note => new OverviewLine(TerminalText.Printable($"cluster: {note}"))),
             new(""),
             .. Table(Columns.Services, Sorted(cluster.Services, order, service => (service.Cpus, service.Memory, service.Restarts))),
             .. VolumeTable(cluster.Volumes ?? []),
@@ -43,11 +44,12 @@ internal static class OverviewText
             .. Table(Columns.Tasks, Sorted(cluster.Tasks, order, task => (task.Cpus, task.Memory, task.Restarts))),
         ];
 
-    /// <summary>Repeats the notes of nodes and of services that lack tasks in whole lines, because a narrow screen cuts them off.</summary>
+    /// <summary>Repeats the notes about problems in whole lines, because a narrow screen cuts them off.</summary>
     internal static IEnumerable<OverviewLine> Problems(ClusterOverview cluster, int columns) =>
         cluster
             .Services.Where(service => service.Running < service.Desired)
             .Select(service => (service.Name, service.Note))
+            .Concat((cluster.Notes ?? []).Select(note => (Name: "cluster", Note: note)))
             .Concat(cluster.Nodes.Select(node => (Name: node.Hostname, node.Note)))
             .Where(one => one.Note.Length > 0)
             .Take(MaxProblems)

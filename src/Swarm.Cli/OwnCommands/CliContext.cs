@@ -42,6 +42,29 @@ public sealed class CliContext(TextWriter output, TextWriter error, TimeProvider
             HelpName = "host",
         };
 
+    /// <summary>Whether --host or --context stands before the command's name.</summary>
+    public bool IsEngineNamedFirst { get; init; }
+
+    /// <summary>Returns the address of the engine that the command line names, or <c>null</c> if it names none.</summary>
+    public string? NamedEngine(ParseResult parsed)
+    {
+        using var engine = IsEngineNamedFirst || parsed.GetValue(Host) is [_, ..] ? Connect(parsed) : null;
+        return engine?.Endpoint.Text;
+    }
+
+    /// <summary>Makes a command that uses no engine refuse the flags that name one.</summary>
+    public Command WithoutEngine(Command command)
+    {
+        command.Validators.Add(result =>
+        {
+            if (IsEngineNamedFirst || result.GetResult(Host) is not null)
+            {
+                result.AddError("this command uses no engine, so it takes neither --host nor --context");
+            }
+        });
+        return command;
+    }
+
     public EngineClient Connect(ParseResult parsed) => Connect(parsed.GetValue(Host)?.LastOrDefault());
 
     /// <param name="host">An address of --host. `null` for the engine that docker's commands use.</param>

@@ -35,6 +35,7 @@ namespace Swarm.Api.Wire;
 [JsonSerializable(typeof(UiSpec))]
 [JsonSerializable(typeof(UiLogin))]
 [JsonSerializable(typeof(ConsensusState))]
+[JsonSerializable(typeof(IReadOnlyList<ConsensusState>))]
 [JsonSerializable(typeof(string))]
 [JsonSerializable(typeof(SecretInspect))]
 [JsonSerializable(typeof(SecretSpec))]

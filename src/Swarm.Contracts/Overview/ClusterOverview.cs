@@ -15,6 +15,9 @@ public sealed record ClusterOverview(
 {
     /// <summary>The volumes of services, with the sizes that were last measured.</summary>
     public IReadOnlyList<ClusterVolume>? Volumes { get; init; }
+
+    /// <summary>The problems of the cluster as a whole, such as a lost volume.</summary>
+    public IReadOnlyList<string>? Notes { get; init; }
 }
 
 /// <param name="Role">leader, manager or worker.</param>
@@ -56,7 +59,18 @@ public sealed record ServiceOverview(
     double? Requests,
     long Restarts,
     string Note
-);
+)
+{
+    /// <summary>For a job, the tasks of its last run that have completed.</summary>
+    public ulong? Completed { get; init; }
+
+    /// <summary>For a job, the tasks that must complete.</summary>
+    public ulong? Completions { get; init; }
+
+    /// <summary>The tasks that run, or for a job those that have completed, as a share.</summary>
+    [JsonIgnore]
+    public string Replicas => Completions is null ? $"{Running}/{Desired}" : $"{Completed}/{Completions} completed";
+}
 
 /// <param name="Name">SERVICE.SLOT, or the name of a global service.</param>
 /// <param name="Node">The hostname; empty until the task is scheduled.</param>

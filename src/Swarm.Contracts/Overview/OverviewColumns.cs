@@ -25,7 +25,7 @@ public sealed class OverviewColumns(Func<long, string> size, Func<double, string
     public OverviewColumn<ServiceOverview>[] Services =>
         [
             new("Service", service => service.Name),
-            new("Replicas", service => $"{service.Running}/{service.Desired}" + (service.Scale.Length > 0 ? $" ({service.Scale})" : "")),
+            new("Replicas", service => service.Replicas + (service.Scale.Length > 0 ? $" ({service.Scale})" : "")),
             new("CPU", service => Percent(service.Cpus)),
             new("Memory", service => Size(service.Memory)),
             new("Req/s", service => service.Requests is { } requests ? Invariant($"{requests:0.0}") : unknown),

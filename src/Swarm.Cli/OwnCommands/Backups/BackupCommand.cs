@@ -11,6 +11,7 @@ public sealed class BackupCommand(CliContext cli)
 {
     private readonly BackupArguments _arguments = new(cli);
     private readonly Option<bool> _list = new("--list") { Description = "List the backups at the location instead" };
+    private readonly Option<string?> _format = TextTable.FormatOption("With --list: table, table TEMPLATE, json or TEMPLATE");
     private readonly Option<bool> _pause = new("--pause")
     {
         Description = "Save data as it is at one moment, for which its containers freeze (default)",
@@ -55,6 +56,7 @@ public sealed class BackupCommand(CliContext cli)
             one._pauseLimit,
             one._keep,
             one._list,
+            one._format,
             one._arguments.PassphraseFile,
         };
         return one._arguments.WithAction(command, one.RunAsync);
@@ -71,7 +73,7 @@ public sealed class BackupCommand(CliContext cli)
 
         if (parsed.GetValue(_list))
         {
-            await ListAsync(location, cancellation);
+            await ListAsync(location, parsed.GetValue(_format), cancellation);
             return;
         }
 
@@ -118,6 +120,7 @@ public sealed class BackupCommand(CliContext cli)
         return volumes switch
         {
             _ when keep < 1 => "--keep must be at least 1",
+            _ when parsed.GetValue(_format) is not null && !parsed.GetValue(_list) => "--format needs --list",
             > 0 when isAll => "--all and --volume exclude each other",
             _ when parsed.GetValue(_excluded) is [_, ..] && !isAll => "--exclude needs --all",
             0 when (pause || noPause || hasLimit) && !isAll => "--pause, --no-pause and --pause-limit need --volume or --all",
@@ -135,7 +138,7 @@ public sealed class BackupCommand(CliContext cli)
             ? TimeSpan.FromSeconds(seconds)
             : null;
 
-    private async Task ListAsync(BackupLocation location, CancellationToken cancellation)
+    private async Task ListAsync(BackupLocation location, string? format, CancellationToken cancellation)
     {
         var table = new TextTable("NAME", "CONTENT", "ORIGIN", "CREATED");
         foreach (var one in (await location.ListAsync(cancellation)).Where(name => name.Blob is null))
@@ -143,6 +146,6 @@ public sealed class BackupCommand(CliContext cli)
             table.Add($"{one}", one.Volume is null ? "cluster" : BackupInfo.SubjectOf(one.Volume), one.Origin, $"{one.Time:u}");
         }
 
-        table.Write(cli.Out);
+        table.Write(cli.Out, format);
     }
 }

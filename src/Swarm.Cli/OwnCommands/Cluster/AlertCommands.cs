@@ -47,12 +47,15 @@ public static class AlertCommands
         });
     }
 
-    private static Command List(CliContext cli) =>
-        cli.OnEngine(new Command("ls", "List the receivers and the open alerts"), async (_, client, cancellation) =>
-            Write(await client.AlertsAsync(cancellation), cli.Out)
+    private static Command List(CliContext cli)
+    {
+        var format = TextTable.FormatOption();
+        return cli.OnEngine(new Command("ls", "List the receivers and the open alerts") { format }, async (parsed, client, cancellation) =>
+            Write(await client.AlertsAsync(cancellation), cli, parsed.GetValue(format))
         );
+    }
 
-    private static void Write(AlertList list, TextWriter output)
+    private static void Write(AlertList list, CliContext cli, string? format)
     {
         var table = new TextTable("NAME", "KIND", "LAST DELIVERY", "UNSENT", "PROBLEM");
         foreach (var receiver in list.Receivers)
@@ -66,7 +69,8 @@ public static class AlertCommands
             );
         }
 
-        table.Write(output);
+        table.Write(cli.Out, format);
+        var output = TextTable.IsUsual(format) ? cli.Out : cli.Error;
         if (list.MutedUntil is { } until)
         {
             output.WriteLine($"\nAlerts are muted until {until:u}.");

@@ -21,15 +21,18 @@ public static class PeerCommands
         );
     }
 
-    private static Command List(CliContext cli) =>
-        cli.OnEngine(new Command("ls", "List the managers known to this node"), async (_, client, cancellation) =>
+    private static Command List(CliContext cli)
+    {
+        var format = TextTable.FormatOption();
+        return cli.OnEngine(new Command("ls", "List the managers known to this node") { format }, async (parsed, client, cancellation) =>
         {
-            var table = new Cli.OwnCommands.TextTable("NODE ID", "ADDRESS");
+            var table = new TextTable("NODE ID", "ADDRESS");
             foreach (var peer in (await client.InfoAsync(cancellation)).Swarm?.RemoteManagers ?? [])
             {
                 table.Add(peer.NodeID, peer.Addr);
             }
 
-            table.Write(cli.Out);
+            table.Write(cli.Out, parsed.GetValue(format));
         });
+    }
 }

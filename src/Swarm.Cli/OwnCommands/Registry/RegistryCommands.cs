@@ -94,8 +94,10 @@ public static class RegistryCommands
             client.DisableRegistryAsync(cancellation)
         );
 
-    private static Command List(CliContext cli) =>
-        cli.OnEngine(new Command("ls", "List the tags of all repositories"), async (_, client, cancellation) =>
+    private static Command List(CliContext cli)
+    {
+        var format = TextTable.FormatOption();
+        return cli.OnEngine(new Command("ls", "List the tags of all repositories") { format }, async (parsed, client, cancellation) =>
         {
             var info = await client.RegistryAsync(cancellation);
             var table = new TextTable("REPOSITORY", "TAG", "DIGEST", "UPDATED");
@@ -107,8 +109,9 @@ public static class RegistryCommands
                 }
             }
 
-            table.Write(cli.Out);
+            table.Write(cli.Out, parsed.GetValue(format));
         });
+    }
 
     private static Command DiskUsage(CliContext cli) =>
         cli.OnEngine(new Command("df", "Show the disk usage of each repository and manager"), async (_, client, cancellation) =>

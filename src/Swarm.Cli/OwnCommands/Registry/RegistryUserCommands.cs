@@ -81,8 +81,10 @@ internal static class RegistryUserCommands
         });
     }
 
-    private static Command List(CliContext cli) =>
-        cli.OnEngine(new Command("ls", "List the users and their grants"), async (_, client, cancellation) =>
+    private static Command List(CliContext cli)
+    {
+        var format = TextTable.FormatOption();
+        return cli.OnEngine(new Command("ls", "List the users and their grants") { format }, async (parsed, client, cancellation) =>
         {
             var table = new TextTable("USER", "EXPIRES", "GRANTS");
             foreach (var user in (await client.RegistryAsync(cancellation)).Users)
@@ -94,8 +96,9 @@ internal static class RegistryUserCommands
                 );
             }
 
-            table.Write(cli.Out);
+            table.Write(cli.Out, parsed.GetValue(format));
         });
+    }
 
     private static Command Remove(CliContext cli)
     {

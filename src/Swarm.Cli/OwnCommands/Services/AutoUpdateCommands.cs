@@ -11,32 +11,42 @@ public static class AutoUpdateCommands
     public static Command Build(CliContext cli) =>
         new("autoupdate", "Manage services that follow the tag of their image") { List(cli), History(cli), Check(cli), Token(cli) };
 
-    private static Command List(CliContext cli) =>
-        cli.OnEngine(new Command("ls", "List the services with the result of their last check"), async (_, client, cancellation) =>
-        {
-            var table = new TextTable("SERVICE", "IMAGE", "DIGEST", "WEBHOOK", "LAST UPDATE", "STATE");
-            foreach (var one in (await client.AutoUpdatesAsync(cancellation)).OrderBy(one => one.Name, StringComparer.Ordinal))
+    private static Command List(CliContext cli)
+    {
+        var format = TextTable.FormatOption();
+        return cli.OnEngine(
+            new Command("ls", "List the services with the result of their last check") { format },
+            async (parsed, client, cancellation) =>
             {
-                var last = one.History is [.., var update] ? $"{update.StartedAt:u} {StateOf(update)}" : "";
-                table.Add(one.Name, one.Image.Split('@')[0], DigestOf(one.Image), one.HasWebhook ? "yes" : "no", last, Text(one.Check));
-            }
+                var table = new TextTable("SERVICE", "IMAGE", "DIGEST", "WEBHOOK", "LAST UPDATE", "STATE");
+                foreach (var one in (await client.AutoUpdatesAsync(cancellation)).OrderBy(one => one.Name, StringComparer.Ordinal))
+                {
+                    var last = one.History is [.., var update] ? $"{update.StartedAt:u} {StateOf(update)}" : "";
+                    table.Add(one.Name, one.Image.Split('@')[0], DigestOf(one.Image), one.HasWebhook ? "yes" : "no", last, Text(one.Check));
+                }
 
-            table.Write(cli.Out);
-        });
+                table.Write(cli.Out, parsed.GetValue(format));
+            }
+        );
+    }
 
     private static Command History(CliContext cli)
     {
         var name = new Argument<string>("SERVICE");
-        return cli.OnEngine(new Command("history", "Show the latest automatic updates") { name }, async (parsed, client, cancellation) =>
-        {
-            var table = new TextTable("STARTED", "FROM", "TO", "STATE", "MESSAGE");
-            foreach (var update in (await client.AutoUpdateAsync(parsed.GetRequiredValue(name), cancellation)).History)
+        var format = TextTable.FormatOption();
+        return cli.OnEngine(
+            new Command("history", "Show the latest automatic updates") { name, format },
+            async (parsed, client, cancellation) =>
             {
-                table.Add($"{update.StartedAt:u}", DigestOf(update.From), DigestOf(update.To), StateOf(update), update.Message ?? "");
-            }
+                var table = new TextTable("STARTED", "FROM", "TO", "STATE", "MESSAGE");
+                foreach (var update in (await client.AutoUpdateAsync(parsed.GetRequiredValue(name), cancellation)).History)
+                {
+                    table.Add($"{update.StartedAt:u}", DigestOf(update.From), DigestOf(update.To), StateOf(update), update.Message ?? "");
+                }
 
-            table.Write(cli.Out);
-        });
+                table.Write(cli.Out, parsed.GetValue(format));
+            }
+        );
     }
 
     private static Command Check(CliContext cli)

@@ -10,51 +10,61 @@ public static class CronCommands
     public static Command Build(CliContext cli) =>
         new("cron", "Manage services with the label swarm.cron") { List(cli), History(cli), Run(cli) };
 
-    private static Command List(CliContext cli) =>
-        cli.OnEngine(new Command("ls", "List the schedules with their next and last runs"), async (_, client, cancellation) =>
-        {
-            var table = new TextTable("SERVICE", "SCHEDULE", "TIME ZONE", "NEXT", "LAST", "STATE");
-            foreach (var one in (await client.SchedulesAsync(cancellation)).OrderBy(one => one.Name, StringComparer.Ordinal))
+    private static Command List(CliContext cli)
+    {
+        var format = TextTable.FormatOption();
+        return cli.OnEngine(
+            new Command("ls", "List the schedules with their next and last runs") { format },
+            async (parsed, client, cancellation) =>
             {
-                var last = one.Runs.FirstOrDefault(run => run.State == "running") ?? one.Runs.LastOrDefault();
-                var state = one.Problem ?? (last is null ? "" : Outcome(last));
-                table.Add(one.Name, one.Schedule, one.TimeZone, one.Next is [var next, ..] ? Text(next) : "", Text(last?.DueAt), state);
-            }
+                var table = new TextTable("SERVICE", "SCHEDULE", "TIME ZONE", "NEXT", "LAST", "STATE");
+                foreach (var one in (await client.SchedulesAsync(cancellation)).OrderBy(one => one.Name, StringComparer.Ordinal))
+                {
+                    var last = one.Runs.FirstOrDefault(run => run.State == "running") ?? one.Runs.LastOrDefault();
+                    var state = one.Problem ?? (last is null ? "" : Outcome(last));
+                    table.Add(one.Name, one.Schedule, one.TimeZone, one.Next is [var next, ..] ? Text(next) : "", Text(last?.DueAt), state);
+                }
 
-            table.Write(cli.Out);
-        });
+                table.Write(cli.Out, parsed.GetValue(format));
+            }
+        );
+    }
 
     private static Command History(CliContext cli)
     {
         var name = new Argument<string>("SERVICE");
-        return cli.OnEngine(new Command("history", "Show the latest and the next runs") { name }, async (parsed, client, cancellation) =>
-        {
-            var schedule = await client.ScheduleAsync(parsed.GetRequiredValue(name), cancellation);
-            var table = new TextTable($"DUE ({schedule.TimeZone})", "STARTED BY", "DURATION", "STATE");
-            foreach (var run in schedule.Runs)
+        var format = TextTable.FormatOption();
+        return cli.OnEngine(
+            new Command("history", "Show the latest and the next runs") { name, format },
+            async (parsed, client, cancellation) =>
             {
-                var duration = run.EndedAt - run.StartedAt is { } taken ? $"{taken.TotalSeconds:0.0}s" : "";
-                table.Add(
-                    Text(run.DueAt),
-                    run.StartedAt is null ? ""
-                        : run.Manual ? "user"
-                        : "schedule",
-                    duration,
-                    Outcome(run)
-                );
-            }
+                var schedule = await client.ScheduleAsync(parsed.GetRequiredValue(name), cancellation);
+                var table = new TextTable($"DUE ({schedule.TimeZone})", "STARTED BY", "DURATION", "STATE");
+                foreach (var run in schedule.Runs)
+                {
+                    var duration = run.EndedAt - run.StartedAt is { } taken ? $"{taken.TotalSeconds:0.0}s" : "";
+                    table.Add(
+                        Text(run.DueAt),
+                        run.StartedAt is null ? ""
+                            : run.Manual ? "user"
+                            : "schedule",
+                        duration,
+                        Outcome(run)
+                    );
+                }
 
-            foreach (var next in schedule.Next)
-            {
-                table.Add(Text(next), "", "", "planned");
-            }
+                foreach (var next in schedule.Next)
+                {
+                    table.Add(Text(next), "", "", "planned");
+                }
 
-            table.Write(cli.Out);
-            if (schedule.Problem is { } problem)
-            {
-                throw new CommandException(problem);
+                table.Write(cli.Out, parsed.GetValue(format));
+                if (schedule.Problem is { } problem)
+                {
+                    throw new CommandException(problem);
+                }
             }
-        });
+        );
     }
 
     private static Command Run(CliContext cli)

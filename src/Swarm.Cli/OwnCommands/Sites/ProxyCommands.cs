@@ -22,43 +22,39 @@ public static class ProxyCommands
     public static Command Build(CliContext cli) =>
         new("proxy", "Manage the HTTP proxy and its certificates") { List(cli), Update(cli), Renew(cli) };
 
-    private static Command List(CliContext cli) =>
-        cli.OnEngine(
-            new Command("ls", "List the addresses of all sites, with their certificates, and the floating addresses"),
-            async (_, client, cancellation) =>
+    private static Command List(CliContext cli)
+    {
+        var format = TextTable.FormatOption();
+        return cli.OnEngine(
+            new Command("ls", "List the addresses of all sites, with their certificates, and the floating addresses") { format },
+            async (parsed, client, cancellation) =>
             {
                 var info = await client.ProxyAsync(cancellation);
                 var addresses = info.Addresses;
                 var hasPrivate = addresses.Any(address => address.Allowed is not null || address.Users is not null);
-                var columns = hasPrivate ? .. : ..^1;
-                var table = new TextTable(new[] { "ADDRESS", "SERVICE", "TASKS", "CERTIFICATE", "ACCESS" }[columns]);
+                var isUsual = TextTable.IsUsual(parsed.GetValue(format));
+                var columns = SiteColumns.At(cli.Time.GetUtcNow())[hasPrivate || !isUsual ? .. : ..^1];
+                var table = new TextTable([.. columns.Select(column => column.Name.ToUpperInvariant())]);
                 foreach (var address in addresses)
                 {
-                    var tasks = address.RedirectsTo is null ? $"{address.Tasks}" : "redirect";
-                    string[] row = [address.Url, address.Service, tasks, CertificateOf(address, cli.Time.GetUtcNow()), AccessOf(address)];
-                    table.Add(row[columns]);
+                    table.Add([.. columns.Select(column => column.Text(address))]);
                 }
 
-                table.Write(cli.Out);
-                foreach (var address in addresses.Where(address => address.Problem.Length > 0))
+                table.Write(cli.Out, parsed.GetValue(format));
+                foreach (var problem in SiteColumns.ProblemsOf(addresses))
                 {
-                    var next = address.NextRequest is { } at ? $"\n  next attempt at {at.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC" : "";
-                    await cli.Error.WriteLineAsync($"{address.Url}: {address.Problem}{next}");
-                }
-
-                foreach (var address in addresses.Where(address => address.ClosedBecause is not null))
-                {
-                    await cli.Error.WriteLineAsync($"{address.Url} is closed: {address.ClosedBecause}");
+                    await cli.Error.WriteLineAsync(problem);
                 }
 
                 if (info.Floating is { Count: > 0 } floating)
                 {
-                    Write(cli, floating);
+                    Write(cli, isUsual ? cli.Out : cli.Error, floating);
                 }
             }
         );
+    }
 
-    private static void Write(CliContext cli, IReadOnlyList<ProxyFloatingAddress> addresses)
+    private static void Write(CliContext cli, TextWriter output, IReadOnlyList<ProxyFloatingAddress> addresses)
     {
         var table = new TextTable("FLOATING ADDRESS", "NODE", "STANDBY NODES");
         foreach (var address in addresses)
@@ -66,32 +62,13 @@ public static class ProxyCommands
             table.Add(address.Address, string.Join(", ", address.Holders.DefaultIfEmpty("none")), $"{address.Standbys.Count}");
         }
 
-        cli.Out.WriteLine();
-        table.Write(cli.Out);
+        output.WriteLine();
+        table.Write(output);
         foreach (var address in addresses.Where(address => address.Problem.Length > 0))
         {
             cli.Error.WriteLine(address.Problem);
         }
     }
-
-    private static string AccessOf(ProxyAddress address) =>
-        address switch
-        {
-            { ClosedBecause: not null } => "CLOSED",
-            { Users: { } users, Allowed: { } allowed } => $"users of {users}, from {string.Join(", ", allowed)}",
-            { Users: { } users } => $"users of {users}",
-            { Allowed: { } allowed } => $"from {string.Join(", ", allowed)}",
-            _ => "everybody",
-        };
-
-    private static string CertificateOf(ProxyAddress address, DateTimeOffset now) =>
-        address switch
-        {
-            { Expires: { } end } => $"{address.Issuer}, {(end > now ? "until" : "EXPIRED on")} {end.UtcDateTime:yyyy-MM-dd}",
-            { Problem.Length: > 0 } => "self-signed",
-            { NextRequest: not null } => "requested",
-            _ => "",
-        };
 
     private static Command Update(CliContext cli)
     {
