@@ -43,8 +43,8 @@ def page_libraries():
     """Yields the same for the npm packages of the web page."""
     for folder in sorted(path for path in PAGE_LIBRARIES.iterdir() if path.is_dir()):
         metadata = json.loads((folder / "package.json").read_text(encoding="utf-8"))
-        package, licence = f"{metadata['name']}/{metadata['version']}", metadata["license"]
-        yield package, folder, licence, STANDARD_TEXTS / licence, metadata.get("author") or metadata["homepage"]
+        package, licence = f"{folder.name}/{metadata['version']}", metadata["license"]
+        yield package, folder, licence, STANDARD_TEXTS / licence, metadata.get("homepage") or metadata["repository"]
 
 
 def main():

@@ -25,15 +25,6 @@ internal sealed partial class UiGate(
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
         + "form-action 'self'; base-uri 'self'; frame-ancestors 'none'";
 
-    private static readonly Dictionary<string, string> Assets = new()
-    {
-        ["/page.css"] = "text/css; charset=utf-8",
-        ["/page.js"] = "text/javascript; charset=utf-8",
-        ["/idiomorph.js"] = "text/javascript; charset=utf-8",
-        ["/ansi-regex.js"] = "text/javascript; charset=utf-8",
-        ["/icon.svg"] = "image/svg+xml",
-    };
-
     private static CookieOptions CookieOf(Entrance entrance) =>
         new()
         {
@@ -54,11 +45,9 @@ internal sealed partial class UiGate(
         {
             response.StatusCode = StatusCodes.Status403Forbidden;
         }
-        else if (Assets.TryGetValue(path, out var type))
+        else if (StaticFiles.Has(path))
         {
-            response.ContentType = type;
-            await using var asset = typeof(UiGate).Assembly.GetManifestResourceStream(path[1..])!;
-            await asset.CopyToAsync(response.Body, context.RequestAborted);
+            await StaticFiles.SendAsync(context, path);
         }
         else if (path == "/")
         {
@@ -72,10 +61,7 @@ internal sealed partial class UiGate(
         }
         else if (HttpMethods.IsPost(request.Method) && path == visitor.Entrance.Home + "logout")
         {
-            await spent.TrySpendAsync(visitor.Session);
-            audit.Add(context, visitor.Session, "page logout");
-            response.Cookies.Delete(Cookie, CookieOf(visitor.Entrance));
-            Redirect(response, "/");
+            await LogOutAsync(context, visitor);
         }
         else
         {
@@ -116,6 +102,23 @@ internal sealed partial class UiGate(
         audit.Add(context, entrance.Tokens.ReadSession(session)!, PageAudit.Login, entrance.IsReadOnly ? "access=read-only" : "");
         context.Response.Cookies.Append(Cookie, session, new(CookieOf(entrance)) { MaxAge = UiTokens.SessionLifetime });
         Redirect(context.Response, entrance.Home);
+    }
+
+    private async Task LogOutAsync(HttpContext context, Visitor visitor)
+    {
+        await spent.TrySpendAsync(visitor.Session);
+        audit.Add(context, visitor.Session, "page logout");
+        context.Response.Cookies.Delete(Cookie, CookieOf(visitor.Entrance));
+        if (spent.IsShared(visitor.Session))
+        {
+            Redirect(context.Response, "/");
+            return;
+        }
+
+        const string notice =
+            "You are logged out. This manager has no leader, and tells the other managers as soon as it has one. "
+            + "Until then they accept a copy of your session, unless you run `swarm ui --off` there.";
+        await UiRoutes.SendAsync(context.Response, Layout.Login(notice), StatusCodes.Status200OK);
     }
 
     private static bool IsBelow(string home, string path) =>

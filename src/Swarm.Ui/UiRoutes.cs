@@ -1,8 +1,8 @@
+using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Forecasts;
-using Swarm.Manager.Operations.Load;
 using Swarm.Manager.Operations.Logs;
 using Swarm.Model;
 using Swarm.Store;
@@ -15,17 +15,16 @@ namespace Swarm.Ui;
 internal sealed partial class UiRoutes(
     IObjectStore store,
     NodeTaskAccess tasks,
+    LivePage live,
     PlanQueue plans,
     ActionForms? actions,
     PageAudit audit,
-    TimeProvider time,
     ILogger logger
 )
 {
     /// <summary>Whoever can create a config writes a report. The sandbox keeps it from the session, and from running scripts.</summary>
     private const string ReportPolicy = "sandbox; default-src 'none'; style-src 'unsafe-inline'";
 
-    private readonly LivePage _live = new(store, tasks, time);
     private readonly TaskStreams _streams = new(store, tasks);
 
     /// <param name="path">The path below the visitor's home.</param>
@@ -35,9 +34,14 @@ internal sealed partial class UiRoutes(
         var (view, isReadOnly) = (store.View, visitor.Entrance.IsReadOnly);
         return path.Split('/') switch
         {
-            ["shell" or "actions", ..] when isReadOnly => RefuseAsync(),
+            ["shell" or "actions", ..] when isReadOnly => ShowAsync(
+                Page.Saying("Not allowed", "This session has no actions and no shells."),
+                StatusCodes.Status403Forbidden
+            ),
+            ["session"] => Task.CompletedTask, // scripts ask whether they still have one
             [""] => ShowAsync(ClusterPages.Picture),
             ["nodes"] => ShowAsync(ClusterPages.Nodes(isReadOnly)),
+            ["raft"] => ShowAsync(RaftPage.Page),
             ["volumes"] => ShowAsync(ClusterPages.Volumes),
             ["data"] => ShowAsync(ClusterPages.Data),
             ["sites"] => ShowAsync(ClusterPages.Sites),
@@ -46,36 +50,29 @@ internal sealed partial class UiRoutes(
                 ServicePages.Of(service, plans, isReadOnly)
             ),
             ["logs", var id] when view.Services.Find(id) is not null => _streams.SendLogAsync(context, id, end),
+            ["logs", _] => EventStream.EndForGood(context.Response),
             ["shell", var id] when context.WebSockets.IsWebSocketRequest => RunShellAsync(context, id, visitor.Session, end),
             ["shell", var id] when view.Tasks.Find(id) is { } task => ShowAsync(ServicePages.ShellOf(task)),
-            ["actions", var verb, var id] when actions?.Find(verb, id) is { } action => actions.RespondAsync(
-                context,
-                action,
-                visitor,
-                ShowAsync
-            ),
-            ["stacks", var name] when view.HasStack(name) => ShowAsync(StackPages.Of(name, isReadOnly)),
-            ["actions", var verb, "stacks", var name] when actions?.FindOfStack(verb, name, tasks.Paths) is { } action =>
-                actions.RespondAsync(context, action, visitor, ShowAsync),
+            ["actions", .. var rest] when actions is not null => actions.RespondAsync(context, rest, visitor, ShowAsync),
+            ["stacks", var name] when view.HasStack(name) => ShowAsync(StackPages.Of(name, number: null, isReadOnly)),
+            ["stacks", var name, var text] when view.HasStack(name) && int.TryParse(text, CultureInfo.InvariantCulture, out var number) =>
+                ShowAsync(StackPages.Of(name, number, isReadOnly)),
             ["reports"] => ShowAsync(ReportPages.List),
             ["reports", var name] when ReportPages.Find(view, name) is { } report => SendReportAsync(context.Response, report.Data),
-            _ => ShowAsync(new Page("Not found", "none", _ => $"<p>The cluster has no {path}.</p>"), StatusCodes.Status404NotFound),
+            var unknown => ShowAsync(Page.Saying("Not found", WhyNotFound(unknown)), StatusCodes.Status404NotFound),
         };
 
-        Task RefuseAsync() =>
-            ShowAsync(
-                new Page("Not allowed", "none", _ => $"<p>This session has no actions and no shells.</p>"),
-                StatusCodes.Status403Forbidden
-            );
+        async Task ShowAsync(Page page, int status = StatusCodes.Status200OK)
+        {
+            if (EventStream.IsRequested(context.Request))
+            {
+                await live.SendAsync(context, page, end);
+                return;
+            }
 
-        Task ShowAsync(Page page, int status = StatusCodes.Status200OK) =>
-            EventStream.IsRequested(context.Request)
-                ? _live.SendAsync(context.Response, page, end)
-                : SendAsync(
-                    context.Response,
-                    Layout.Of(page, _live.Take(page, new ClusterLoad()), visitor.Entrance.Home, isReadOnly),
-                    status
-                );
+            var snapshot = await live.TakeAsync(context.Request, page, end);
+            await SendAsync(context.Response, Layout.Of(page, snapshot, visitor.Entrance.Home, isReadOnly), status);
+        }
     }
 
     internal static Task SendAsync(HttpResponse response, Html html, int status)
@@ -83,6 +80,16 @@ internal sealed partial class UiRoutes(
         (response.StatusCode, response.ContentType) = (status, "text/html; charset=utf-8");
         return response.WriteAsync(html.ToString());
     }
+
+    private static string WhyNotFound(string[] path) =>
+        path switch
+        {
+            ["services", var name] => $"The cluster has no service {name}. It may have been removed.",
+            ["stacks", var name] => $"The cluster has no stack {name}. It may have been removed.",
+            ["reports", var name] => $"The cluster has no report {name}. It may have been removed.",
+            ["shell", _] => "The cluster no longer has this task. The page of its service lists the present ones.",
+            _ => "There is no page at this address.",
+        };
 
     private static async Task SendReportAsync(HttpResponse response, byte[] report)
     {

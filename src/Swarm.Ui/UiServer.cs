@@ -21,13 +21,23 @@ using Swarm.Security.Audit;
 using Swarm.Security.Keys;
 using Swarm.Security.Strangers;
 using Swarm.Store;
+using Swarm.Store.Inspection;
 using Swarm.Ui.Pages;
+using Swarm.Ui.Streams;
 
 namespace Swarm.Ui;
 
 /// <summary>Serves the web page on this manager while it is switched on (docs/reference/page.md).</summary>
 /// <param name="nodeId">This manager's node ID.</param>
-public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTaskAccess tasks, TimeProvider time, ILogger logger)
+/// <param name="directory">Where it keeps its part in the cluster.</param>
+public sealed partial class UiServer(
+    IObjectStore store,
+    string nodeId,
+    string directory,
+    NodeTaskAccess tasks,
+    TimeProvider time,
+    ILogger logger
+)
 {
     /// <summary>Connections that have not shown a session.</summary>
     private const int MaxStrangers = 256,
@@ -43,7 +53,8 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
     /// <summary>Delay between attempts to open the port.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    private readonly SpentTokens _spent = new(store, time, logger);
+    private readonly SpentTokens _spent = new(store, Path.Combine(directory, "logouts.json"), time, logger);
+    private readonly LeaderWatch _leader = new(store, time);
     private string _failure = "";
 
     /// <summary>The address on which the page is served, unless the settings have others. The default is all addresses.</summary>
@@ -55,11 +66,20 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
     /// <summary>Is shared with the API.</summary>
     public PlanQueue Plans { get; init; } = new();
 
+    /// <summary>Asks the managers about the consensus.</summary>
+    public ReplicaInspection? Inspection { get; init; }
+
     /// <summary>Records logins, actions and shells.</summary>
     public AuditTrail Audit { get; init; } = AuditTrail.None;
 
     /// <summary>Carries out the actions on services. Without it, the page has no actions.</summary>
     public ServiceControl? Services { get; init; }
+
+    /// <inheritdoc cref="SpentTokens.ShareAsync"/>
+    public Task ShareLogoutsAsync(CancellationToken cancellation) => _spent.ShareAsync(cancellation);
+
+    /// <summary>Lets the page say since when this manager has had no leader.</summary>
+    public Task WatchLeaderAsync(CancellationToken cancellation) => _leader.RunAsync(cancellation);
 
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -160,9 +180,12 @@ public sealed partial class UiServer(IObjectStore store, string nodeId, NodeTask
         guard.CountBuffers(builder);
         var tokens = new UiTokens(settings.Key, time);
         var audit = new PageAudit(Audit, time);
-        var actions = Services is null ? null : new ActionForms(store, new ClusterActions(Services, new NodeControl(store)), Plans, audit);
+        var actions = Services is null
+            ? null
+            : new ActionForms(store, new Controls(Services, new NodeControl(store)), tasks.Paths, Plans, audit);
+        var live = new LivePage(store, nodeId, _leader, tasks, Inspection, time);
         Entrance[] entrances = [new(tokens, IsReadOnly: false), new(tokens.ForReaders(), IsReadOnly: true)];
-        var gate = new UiGate(entrances, _spent, new UiRoutes(store, tasks, Plans, actions, audit, time, logger), audit, time, logger);
+        var gate = new UiGate(entrances, _spent, new UiRoutes(store, tasks, live, Plans, actions, audit, logger), audit, time, logger);
         var server = builder.Build();
         server.Use(ListenerGuard.CountRequests);
         server.UseWebSockets(new WebSocketOptions { KeepAliveInterval = IdleTimeout, KeepAliveTimeout = IdleTimeout });

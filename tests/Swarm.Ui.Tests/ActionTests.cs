@@ -1,6 +1,6 @@
-using System.Text.RegularExpressions;
 using Swarm.Model;
 using Swarm.Store;
+using static Swarm.Ui.Tests.PageRig;
 
 namespace Swarm.Ui.Tests;
 
@@ -21,7 +21,8 @@ public sealed class ActionTests : IAsyncLifetime
     [Fact]
     public async Task Rollback_shows_what_changes_and_happens_once_if_its_form_is_sent_twice()
     {
-        var (path, form) = ($"actions/rollback/{Web.Id}", $"state={Web.SpecVersion}");
+        var path = $"actions/rollback/{Web.Id}";
+        var form = FormOf((await _page.SendAsync(_page.Tokens, path)).Text);
 
         Assert.Matches("Now.*KEY=second-value.*Afterwards.*KEY=first-value", (await _page.SendAsync(_page.Tokens, path)).Text);
         Assert.Equal("KEY=second-value", Web.Spec.Task.Container.Env.Single());
@@ -46,14 +47,14 @@ public sealed class ActionTests : IAsyncLifetime
     [Fact]
     public async Task History_names_the_session_and_leads_back_to_any_revision()
     {
-        await _page.SendAsync(_page.Tokens, $"actions/restart/{Web.Id}", $"state={Web.SpecVersion}");
+        await ConfirmAsync($"actions/restart/{Web.Id}");
         var path = $"actions/returntorevision1/{Web.Id}";
 
         Assert.Matches(
             $"(?s)History.*3 \\(current\\).*session .*force.*env.*{path}",
             (await _page.SendAsync(_page.Tokens, "services/web")).Text
         );
-        Assert.Equal(303, (await _page.SendAsync(_page.Tokens, path, $"state={Web.SpecVersion}")).Status);
+        Assert.Equal(303, (await ConfirmAsync(path)).Status);
         Assert.Equal(("KEY=first-value", 1), (Web.Spec.Task.Container.Env.Single(), Web.History.Current));
     }
 
@@ -63,7 +64,7 @@ public sealed class ActionTests : IAsyncLifetime
         var (path, before) = ($"actions/scale/{Web.Id}", Web);
 
         Assert.Contains("a rollback undoes only this action", (await _page.SendAsync(_page.Tokens, path)).Text);
-        Assert.Equal(303, (await _page.SendAsync(_page.Tokens, path, $"state={Web.SpecVersion}&replicas=2")).Status);
+        Assert.Equal(303, (await ConfirmAsync(path + "?replicas=2")).Status);
         Assert.Same(before, Web);
     }
 
@@ -75,7 +76,7 @@ public sealed class ActionTests : IAsyncLifetime
     [InlineData("1.5", 409, 2)]
     public async Task Scale_takes_only_whole_numbers(string typed, int status, ulong replicas)
     {
-        var answer = await _page.SendAsync(_page.Tokens, $"actions/scale/{Web.Id}", $"state={Web.SpecVersion}&replicas={typed}");
+        var answer = await ConfirmAsync($"actions/scale/{Web.Id}?replicas={typed}");
 
         Assert.Equal((status, replicas), (answer.Status, Web.Spec.Replicas));
     }
@@ -91,7 +92,7 @@ public sealed class ActionTests : IAsyncLifetime
         var (reader, before) = (_page.Tokens.ForReaders(), Web);
 
         Assert.Equal(403, (await _page.SendAsync(reader, $"{path}/{Web.Id}")).Status);
-        Assert.Equal(403, (await _page.SendAsync(reader, $"{path}/{Web.Id}", $"state={Web.SpecVersion}&replicas=0")).Status);
+        Assert.Equal(403, (await _page.SendAsync(reader, $"{path}/{Web.Id}?replicas=0", $"state={Web.SpecVersion}")).Status);
         Assert.Same(before, Web);
     }
 
@@ -104,6 +105,95 @@ public sealed class ActionTests : IAsyncLifetime
         Assert.Matches("(?s)actions/scale.*--key second-value.*KEY=second-value", full.Text);
         Assert.Contains("<div>KEY</div>", limited.Text);
         Assert.DoesNotMatch("-value|actions/", limited.Text);
+    }
+
+    [Theory]
+    [InlineData("scale/{0}?replicas=3", "web.3 would (probably )?start on .*Scale to 3")]
+    [InlineData("restart/{0}", "web.1.* would .*(be replaced|move)")]
+    [InlineData("rollback/{0}", "web.1.* would .*(be replaced|move)")]
+    public async Task Preview_of_a_service_is_its_dry_run_and_changes_nothing(string path, string expected)
+    {
+        await AddAsync(NodeState.Ready, TaskOf("t1", 1), TaskOf("t2", 2));
+        var before = _page.Store.View;
+
+        var (_, shown) = await _page.SendAsync(_page.Tokens, "actions/" + path.Replace("{0}", Web.Id, StringComparison.Ordinal));
+
+        Assert.Matches("(?s)" + expected, shown);
+        Assert.Same(before, _page.Store.View);
+    }
+
+    [Fact]
+    public async Task Restart_is_refused_if_its_tasks_would_now_wait()
+    {
+        await AddAsync(NodeState.Ready, TaskOf("t1", 1), TaskOf("t2", 2));
+        var path = $"actions/restart/{Web.Id}";
+        var (_, outdated) = await _page.SendAsync(_page.Tokens, path);
+        var nodes = new Manager.Control.NodeControl(_page.Store);
+        await nodes.SetAvailabilityAsync("a", NodeAvailability.Pause, CancellationToken.None);
+        await nodes.SetAvailabilityAsync("b", NodeAvailability.Pause, CancellationToken.None);
+
+        Assert.Matches("(?s)Nothing was done.*wait for a", (await _page.SendAsync(_page.Tokens, path, FormOf(outdated))).Text);
+        Assert.Equal(0UL, Web.Spec.Task.ForceUpdate);
+    }
+
+    [Fact]
+    public async Task Of_two_drains_that_count_on_each_other_only_one_passes()
+    {
+        await AddAsync(NodeState.Ready, TaskOf("t1", 1), TaskOf("t2", 2) with { NodeId = "b" });
+        string[] paths = ["actions/drain/a", "actions/drain/b"];
+        var shown = await Task.WhenAll(paths.Select(path => _page.SendAsync(_page.Tokens, path)));
+
+        var answers = await Task.WhenAll(
+            paths.Zip(shown, (path, page) => Task.Run(() => _page.SendAsync(_page.Tokens, path, FormOf(page.Text))))
+        );
+
+        Assert.Equal([303, 409], answers.Select(answer => answer.Status).Order());
+    }
+
+    [Fact]
+    public async Task Return_to_a_rejected_revision_has_the_warning_of_the_command()
+    {
+        await _page.Services.RollbackAsync("web", Web.Meta.Version, CancellationToken.None);
+
+        var (_, shown) = await _page.SendAsync(_page.Tokens, $"actions/returntorevision2/{Web.Id}");
+
+        Assert.Contains("revision 2 was rejected by an earlier rollback", shown);
+    }
+
+    [Fact]
+    public async Task Rollback_that_would_change_nothing_is_refused()
+    {
+        var same = Web with { PreviousSpec = Web.Spec, Update = null, UpdateStatus = null };
+        await _page.Store.CommitAsync(new StoreTransaction().Update(same with { History = same.History with { Previous = 2 } }), default);
+        var (path, before) = ($"actions/rollback/{Web.Id}", Web);
+
+        var (_, shown) = await _page.SendAsync(_page.Tokens, path);
+
+        Assert.Contains("This is not possible", shown);
+        Assert.DoesNotContain("<button>Roll back", shown);
+        Assert.Equal(409, (await _page.SendAsync(_page.Tokens, path, FormOf(shown))).Status);
+        Assert.Same(before, Web);
+    }
+
+    [Fact]
+    public async Task Action_on_a_removed_service_says_that_nothing_was_done()
+    {
+        var (path, form) = ($"actions/restart/{Web.Id}", $"state={Web.SpecVersion}");
+        await _page.Services.RemoveAsync("web", CancellationToken.None);
+
+        Assert.Contains("Nothing was done. This action is no longer possible", (await _page.SendAsync(_page.Tokens, path, form)).Text);
+    }
+
+    [Fact]
+    public async Task Paused_node_can_be_drained_and_activated()
+    {
+        await AddAsync(NodeState.Ready);
+        await new Manager.Control.NodeControl(_page.Store).SetAvailabilityAsync("a", NodeAvailability.Pause, CancellationToken.None);
+
+        var (_, shown) = await _page.SendAsync(_page.Tokens, "nodes");
+
+        Assert.Matches("actions/drain/a.*actions/activate/a", shown);
+        Assert.DoesNotContain("actions/activate/b", shown);
     }
 
     [Fact]
@@ -164,8 +254,8 @@ public sealed class ActionTests : IAsyncLifetime
     public async Task Drain_succeeds_if_the_node_changes_otherwise_while_the_form_arrives()
     {
         await AddAsync(NodeState.Suspect);
-        var actions = new Pages.ClusterActions(_page.Services, new(_page.Store));
-        var drain = actions.Of(_page.Store.View, "a").Single(action => action.Label == "Drain");
+        var actions = new Pages.ClusterActions(_page.Store.View, paths: null!);
+        var drain = actions.Of("a", replicas: null).Single(action => action.Label == "Drain");
         var node = _page.Store.View.Nodes.Find("a")!;
         var changed = node with
         {
@@ -174,7 +264,7 @@ public sealed class ActionTests : IAsyncLifetime
         };
         await _page.Store.CommitAsync(new StoreTransaction().Update(changed), CancellationToken.None);
 
-        await drain.Run(0, "page", CancellationToken.None);
+        await drain.Run(new(_page.Services, new(_page.Store)), CancellationToken.None);
 
         var spec = _page.Store.View.Nodes.Find("a")!.Spec;
         Assert.Equal(("new", NodeAvailability.Drain), (spec.Annotations.Name, spec.Availability));
@@ -203,6 +293,9 @@ public sealed class ActionTests : IAsyncLifetime
         Assert.Matches(@"(?s)web.1 \(old\).*because the variables changed", (await _page.SendAsync(_page.Tokens, "services/web")).Text);
     }
 
+    private async Task<(int Status, string Text)> ConfirmAsync(string path) =>
+        await _page.SendAsync(_page.Tokens, path, FormOf((await _page.SendAsync(_page.Tokens, path)).Text));
+
     private SwarmTask TaskOf(string id, ulong slot) =>
         new()
         {
@@ -228,13 +321,6 @@ public sealed class ActionTests : IAsyncLifetime
         var nodes = new StoreTransaction().Create(node).Create(node with { Id = "b" });
         await _page.Store.CommitAsync(tasks.Aggregate(nodes, (all, task) => all.Create(task)), CancellationToken.None);
     }
-
-    /// <summary>Returns what a browser sends for the hidden fields of a page.</summary>
-    private static string FormOf(string page) =>
-        string.Join(
-            '&',
-            Regex.Matches(page, @"type=""hidden"" name=""(\w+)"" value=""(\w*)""").Select(field => $"{field.Groups[1]}={field.Groups[2]}")
-        );
 
     private static ServiceSpec SpecWith(string key) =>
         new()

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -10,6 +11,7 @@ using Swarm.Manager.Operations.Ui;
 using Swarm.Security.Audit;
 using Swarm.Store;
 using Swarm.Ui.Pages;
+using Swarm.Ui.Streams;
 
 namespace Swarm.Ui.Tests;
 
@@ -23,12 +25,13 @@ internal sealed class PageRig
         var (audit, log) = (new PageAudit(AuditTrail.None, Time), NullLogger.Instance);
         (Store, Tokens) = (new MemoryStore(Time), new UiTokens(new byte[32], Time));
         Services = new ServiceControl(Store, new IdSource(new Random(1)), Time);
-        var actions = new ActionForms(Store, new ClusterActions(Services, new NodeControl(Store)), Plans, audit);
-        var routes = new UiRoutes(Store, new NodeTaskAccess(Store, null!, Time), Plans, actions, audit, Time, log);
+        var tasks = new NodeTaskAccess(Store, null!, Time);
+        var actions = new ActionForms(Store, new Controls(Services, new NodeControl(Store)), tasks.Paths, Plans, audit);
+        var live = new LivePage(Store, "a", new LeaderWatch(Store, Time), tasks, inspection: null, Time);
         _gate = new UiGate(
             [new(Tokens, false), new(Tokens.ForReaders(), true)],
-            new SpentTokens(Store, Time, log),
-            routes,
+            new SpentTokens(Store, "/nonexistent/logouts.json", Time, log),
+            new UiRoutes(Store, tasks, live, Plans, actions, audit, log),
             audit,
             Time,
             log
@@ -45,14 +48,22 @@ internal sealed class PageRig
 
     internal ServiceControl Services { get; }
 
+    /// <summary>Returns what a browser sends for the hidden fields of a page.</summary>
+    internal static string FormOf(string page) =>
+        string.Join(
+            '&',
+            Regex.Matches(page, @"type=""hidden"" name=""(\w+)"" value=""(\w*)""").Select(field => $"{field.Groups[1]}={field.Groups[2]}")
+        );
+
     internal Task<(int Status, string Text)> SendAsync(UiTokens tokens, string path, string? form = null) =>
         SendAsync(tokens.Home + path, tokens.NewSession(), "https://m1", form);
 
     internal async Task<(int Status, string Text)> SendAsync(string path, string cookie, string origin, string? form)
     {
         using var body = new MemoryStream();
-        var context = new DefaultHttpContext { Request = { Method = "GET", Path = path }, Response = { Body = body } };
+        var context = new DefaultHttpContext { Request = { Method = "GET", Path = path.Split('?')[0] }, Response = { Body = body } };
         var request = context.Request;
+        request.QueryString = new QueryString(path[path.Split('?')[0].Length..]);
         (request.Headers.Host, request.Headers.Origin, request.Headers.Cookie) = ("m1", origin, "__Secure-swarm=" + cookie);
         if (form is not null)
         {

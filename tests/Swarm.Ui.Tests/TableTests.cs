@@ -34,7 +34,12 @@ public sealed class TableTests
 
     private static string Cells(Page page)
     {
-        var table = XElement.Parse(page.Render(new Snapshot(StoreView.Empty, Cluster, DateTimeOffset.UnixEpoch)).ToString());
-        return string.Join('|', table.Descendants("td").Select(cell => $"{cell.Attribute("data-name")!.Value}={cell.Value}"));
+        var table = XElement.Parse(
+            page.Live(new Snapshot(StoreView.Empty, Cluster, new Standing("a", null, false), DateTimeOffset.UnixEpoch)).ToString()
+        );
+        return string.Join(
+            '|',
+            table.Element("tbody")!.Descendants("td").Select(cell => $"{cell.Attribute("data-name")!.Value}={cell.Value}")
+        );
     }
 }

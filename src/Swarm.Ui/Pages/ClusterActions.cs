@@ -9,7 +9,7 @@ using Swarm.Store;
 namespace Swarm.Ui.Pages;
 
 /// <summary>The actions on services and nodes. They go through the same checks as requests to the API.</summary>
-internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
+internal sealed class ClusterActions(StoreView view, ClusterPaths paths)
 {
     private const string Scale = "Scale",
         Restart = "Restart",
@@ -18,30 +18,34 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
         Drain = "Drain",
         Activate = "Activate";
 
+    private static readonly (string Label, NodeAvailability Value, string Effect)[] Availabilities =
+    [
+        (Drain, NodeAvailability.Drain, "The node takes no new tasks."),
+        (Activate, NodeAvailability.Active, "The node takes tasks again."),
+    ];
+
     internal static Html LinksOf(Service service) => $"{LabelsOf(service).Select(label => Link(label, service.Id))}";
 
     internal static Html LinkOf(Service service, int revision) =>
         MayReturn(service, revision) ? Link(ReturnTo(revision), service.Id) : Html.Empty;
 
-    internal static Html LinkOf(Node node) => Link(node.Spec.Availability == NodeAvailability.Drain ? Activate : Drain, node.Id);
+    internal static Html LinksOf(Node node) =>
+        $"{Availabilities.Where(one => one.Value != node.Spec.Availability).Select(one => Html.Of($"{Link(one.Label, node.Id)} "))}";
 
     /// <summary>Returns the word for an action in paths and audit records.</summary>
     internal static string VerbOf(string label) => label.Replace(" ", "", StringComparison.Ordinal).ToLowerInvariant();
 
     /// <summary>Returns what can be done to a service or a node.</summary>
-    internal IEnumerable<PageAction> Of(StoreView view, string id)
+    /// <param name="replicas">The number that the user has entered, if any.</param>
+    internal IEnumerable<PageAction> Of(string id, ulong? replicas)
     {
         if (view.Services.Find(id) is { PendingDelete: false } service)
         {
-            return LabelsOf(service).Select(label => Of(view, service, label)).Concat(ReturnsOf(view, service));
+            return LabelsOf(service).Select(label => Of(service, label, replicas)).Concat(ReturnsOf(service));
         }
 
         return view.Nodes.Find(id) is { } node ? Of(node) : [];
     }
-
-    /// <inheritdoc cref="StackPages.ActionOf"/>
-    internal PageAction? OfStack(StoreView view, string stack, string verb, ClusterPaths paths) =>
-        StackPages.ActionOf(view, stack, verb, services, paths);
 
     internal static Html Link(string label, string id) => $"""<a class="button" href="actions/{VerbOf(label)}/{id}">{label}</a>""";
 
@@ -84,78 +88,83 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
         service.Job is null && revision != service.History.Current && RevisionArchive.SpecOf(service, revision) is not null;
 
     private static ActionTarget TargetOf(Service service) =>
-        new("service", service.Spec.Annotations.Name, $"{service.SpecVersion}", $"services/{service.Spec.Annotations.Name}");
+        new("service", service.Spec.Annotations.Name, $"{service.SpecVersion}", $"services/{service.Spec.Annotations.Name}")
+        {
+            Services = [service.Spec.Annotations.Name],
+        };
 
-    private static Html ChangesOf(StoreView view, Service service, int? revision)
-    {
-        var target = RollbackTarget.Of(service, revision);
-        var names = string.Join(", ", SpecChanges.InDetail(service.Spec, target.Spec).DefaultIfEmpty("nothing"));
-        var values = ServiceSettings.Changes(view, service.Spec, target.Spec);
-        return $"<p>The service returns to revision {target.Revision}, which changes {names}.</p>{values}";
-    }
-
-    private IEnumerable<PageAction> ReturnsOf(StoreView view, Service service) =>
+    private IEnumerable<PageAction> ReturnsOf(Service service) =>
         from number in service.History.Revisions.Select(revision => revision.Number)
         where MayReturn(service, number)
-        let effect = ChangesOf(view, service, number)
-        select new PageAction(ReturnTo(number), TargetOf(service), effect, (_, _, end) =>
-            services.RollbackAsync(service.Id, service.Meta.Version, number, end)
-        )
+        select Rollback(service, ReturnTo(number), number) with
         {
             Question = $"Return {service.UniqueName} to revision {number}?",
         };
 
-    private PageAction Of(StoreView view, Service service, string label)
+    private PageAction Rollback(Service service, string label, int? revision)
+    {
+        var plan = RollbackPlan.Of(service, revision);
+        var names = string.Join(", ", plan.Changes.DefaultIfEmpty("nothing"));
+        var warnings = plan.Warnings.Select(warning => Html.Of($"""<p class="banner">Warning: {warning}</p>"""));
+        Html effect = $"""
+            {(revision is null ? WarningOf(service, label) : Html.Empty)}{warnings}
+            <p>The service returns to revision {plan.Target.Revision}, which changes {names}.</p>
+            {ServiceSettings.Changes(view, service.Spec, plan.Target.Spec)}
+            """;
+        return new(label, TargetOf(service), effect, async (controls, end) =>
+        {
+            if (plan.IsIdle)
+            {
+                throw ControlException.Invalid($"service {service.UniqueName} is as revision {plan.Target.Revision} describes it");
+            }
+
+            await plan.CheckAsync(view, () => paths, end);
+            await controls.Services.RollbackAsync(service.Id, service.Meta.Version, revision, end);
+        });
+    }
+
+    private PageAction Of(Service service, string label, ulong? replicas)
     {
         var (spec, target) = (service.Spec, TargetOf(service));
         if (label == Scale)
         {
+            var scaled = spec with { Replicas = replicas ?? spec.Replicas };
             Html effect = $"<p>Tasks start or stop until the service has this many. Their volumes stay.</p>{WarningOf(service, label)}";
-            return new(label, target, effect, (count, author, end) => UpdateAsync(service, spec with { Replicas = count }, author, end))
+            return new(label, target, effect, (controls, end) => UpdateAsync(controls, service, scaled, end))
             {
-                Replicas = spec.Replicas,
+                Replicas = scaled.Replicas,
             };
         }
 
         if (label == Promote)
         {
-            return new(label, target, $"<p>All other tasks follow the canaries to revision {service.History.Current}.</p>", (_, _, end) =>
-                services.PromoteAsync(service.Id, service.Meta.Version, end)
-            );
+            Html effect = $"<p>All other tasks follow the canaries to revision {service.History.Current}.</p>";
+            return new(label, target, effect, (controls, end) => controls.Services.PromoteAsync(service.Id, service.Meta.Version, end));
         }
 
         if (label == Restart)
         {
             var forced = spec with { Task = spec.Task with { ForceUpdate = spec.Task.ForceUpdate + 1 } };
             var effect = spec.Mode.IsJob() ? "The job runs again." : "New tasks replace the present ones, as in an update.";
-            return new(label, target, $"<p>{effect} The image and the settings stay.</p>{WarningOf(service, label)}", (_, author, end) =>
-                UpdateAsync(service, forced, author, end)
+            return new(label, target, $"<p>{effect} The image and the settings stay.</p>{WarningOf(service, label)}", (controls, end) =>
+                UpdateAsync(controls, service, forced, end)
             );
         }
 
-        var changes = ChangesOf(view, service, revision: null);
-        return new(label, target, $"{WarningOf(service, label)}{changes}", (_, _, end) =>
-            services.RollbackAsync(service.Id, service.Meta.Version, end)
-        );
+        return Rollback(service, label, revision: null);
     }
 
-    private PageAction[] Of(Node node)
+    private IEnumerable<PageAction> Of(Node node)
     {
-        var target = new ActionTarget("node", node.Description.Hostname, $"{node.Spec.Availability}", "nodes");
-        return
-        [
-            Set(Drain, NodeAvailability.Drain, $"<p>The node takes no new tasks.</p>"),
-            Set(Activate, NodeAvailability.Active, $"<p>The node takes tasks again.</p>"),
-        ];
-
-        PageAction Set(string label, NodeAvailability availability, Html effect) =>
-            new(label, target, effect, (_, _, end) => nodes.SetAvailabilityAsync(node.Id, availability, end))
-            {
-                Trial = new(node.Id, (copy, end) => new NodeControl(copy).SetAvailabilityAsync(node.Id, availability, end)),
-            };
+        // Two drains that each count on the other's node must not both pass.
+        var state = string.Concat(view.Nodes.OrderBy(one => one.Id, StringComparer.Ordinal).Select(one => (int)one.Spec.Availability));
+        var target = new ActionTarget("node", node.Description.Hostname, state, "nodes") { NodeId = node.Id };
+        return Availabilities.Select(one => new PageAction(one.Label, target, $"<p>{one.Effect}</p>", (controls, end) =>
+            controls.Nodes.SetAvailabilityAsync(node.Id, one.Value, end)
+        ));
     }
 
-    private Task UpdateAsync(Service service, ServiceSpec spec, string author, CancellationToken cancellation)
+    private static Task UpdateAsync(Controls controls, Service service, ServiceSpec spec, CancellationToken cancellation)
     {
         if (spec == service.Spec)
         {
@@ -168,6 +177,6 @@ internal sealed class ClusterActions(ServiceControl services, NodeControl nodes)
             throw ControlException.Invalid(ignored);
         }
 
-        return services.For(author).UpdateAsync(service.Id, service.Meta.Version, spec, cancellation);
+        return controls.Services.UpdateAsync(service.Id, service.Meta.Version, spec, cancellation);
     }
 }

@@ -1,6 +1,7 @@
+using Swarm.Api.Sites;
 using Swarm.Api.Volumes;
 using Swarm.Api.Wire;
-using Swarm.Manager.Features.Sites;
+using Swarm.Manager.Features.Volumes;
 using static Swarm.Ui.Pages.Parts;
 
 namespace Swarm.Ui.Pages;
@@ -13,7 +14,7 @@ internal static class ClusterPages
 
     internal static Page Picture { get; } = new("Cluster", "", RenderPicture);
 
-    internal static Page Volumes { get; } = new("Volumes", "volumes", RenderVolumes);
+    internal static Page Volumes { get; } = new("Volumes", "volumes", RenderVolumes) { ShowsCopies = true };
 
     internal static Page Data { get; } = new("Data", "data", RenderData);
 
@@ -46,7 +47,10 @@ internal static class ClusterPages
         var problems = snapshot
             .Overview.Nodes.Where(node => node.Note.Length > 0)
             .Select(node => Html.Of($"<p>{node.Hostname}: {node.Note}</p>"));
-        return $"""<div class="nodes">{nodes}{waiting}</div>{problems}{notes}""";
+        return $"""
+            <div class="bad">{Paragraphs(snapshot.Overview.Notes)}</div>
+            <div class="nodes">{nodes}{waiting}</div>{problems}{notes}
+            """;
     }
 
     private static Html Tasks(Snapshot snapshot, List<TaskOverview> tasks)
@@ -76,7 +80,7 @@ internal static class ClusterPages
                         ("State", node => State(node.State)),
                         ("Availability", node => Text(node.Availability)),
                         ("", node =>
-                            !isReadOnly && snapshot.View.Nodes.Find(node.ID) is { } found ? ClusterActions.LinkOf(found) : Html.Empty
+                            !isReadOnly && snapshot.View.Nodes.Find(node.ID) is { } found ? ClusterActions.LinksOf(found) : Html.Empty
                         ),
                         ("Address", node => Text(snapshot.View.Nodes.Find(node.ID)?.Status.Address)),
                         ("Version", node => Text(snapshot.View.Nodes.Find(node.ID)?.Description.EngineVersion)),
@@ -92,10 +96,12 @@ internal static class ClusterPages
             )
         );
 
-    private static Html RenderVolumes(Snapshot snapshot) =>
-        Table(
-            snapshot.Overview.Volumes ?? [],
-            $"No task has a volume to itself.",
+    private static Html RenderVolumes(Snapshot snapshot)
+    {
+        var (volumes, missing) = (snapshot.Copies ?? VolumeSurvey.None).ListIn(snapshot.View);
+        var table = Table<ClusterVolume>(
+            [.. volumes.Select(volume => ClusterVolumeEndpoints.Write(volume, snapshot.Now))],
+            $"No volume is known.",
             Replace(
                 Shared.Volumes,
                 new()
@@ -105,6 +111,8 @@ internal static class ClusterPages
                 }
             )
         );
+        return $"{table}{Paragraphs(snapshot.Copies is null ? ["The nodes have not listed their own volumes yet."] : missing)}";
+    }
 
     private static Html RenderData(Snapshot snapshot) =>
         Table(
@@ -115,18 +123,21 @@ internal static class ClusterPages
             ("Name", entry => Text(entry.Name)),
             ("Needed by", entry => Text(entry.UsersText())),
             ("Backup", entry => entry.BackedUpAt is null ? Text("never") : Time(entry.BackedUpAt)),
-            ("Without the node", entry => Html.Of($"""<span class="{ToneOf(entry.Remains)}">{entry.RemainsText(at => $"{at:u}")}</span>"""))
+            ("Remains without the node", entry =>
+                Html.Of($"""<span class="{ToneOf(entry.Remains)}">{entry.RemainsText(at => $"{at:u}")}</span>""")
+            )
         );
 
-    private static Html RenderSites(Snapshot snapshot) =>
-        Table(
-            SiteStatus.Of(snapshot.View, snapshot.Now),
+    private static Html RenderSites(Snapshot snapshot)
+    {
+        var addresses = ProxyEndpoints.AddressesOf(snapshot.View, snapshot.Now);
+        var table = Table(
+            addresses,
             $"No service has the label <code>swarm.http</code>.",
-            ("Address", site => Text(site.Address.ToString())),
-            ("Service", site => ServiceLink(site.Site.ServiceName)),
-            ("Tasks", site => site.IsRedirect ? Text("redirect") : Html.Of($"{site.Tasks}")),
-            ("Issuer", site => Text(site.Issuer)),
-            ("Expires", site => Time(site.Expires)),
-            ("Problem", site => Text(site.Problem))
+            Replace(SiteColumns.At(snapshot.Now), new() { ["Service"] = [("Service", address => ServiceLink(address.Service))] })
         );
+        return $"{table}{Paragraphs(SiteColumns.ProblemsOf(addresses))}";
+    }
+
+    private static Html Paragraphs(IEnumerable<string>? sentences) => $"{(sentences ?? []).Select(one => Html.Of($"<p>{one}</p>"))}";
 }

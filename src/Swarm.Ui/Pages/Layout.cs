@@ -8,6 +8,7 @@ internal static class Layout
         ("", "Cluster"),
         ("services", "Services"),
         ("nodes", "Nodes"),
+        ("raft", "Raft"),
         ("volumes", "Volumes"),
         ("data", "Data"),
         ("sites", "Sites"),
@@ -26,9 +27,13 @@ internal static class Layout
             $"""
             <header><nav>{links}</nav><form method="post" action="logout"><button>Log out</button></form></header>
             <main>
-            <p id="offline" class="banner" hidden>This manager does not respond. Reconnecting…</p>
+            <p id="offline" class="banner outdated" role="alert" hidden>
+            The manager has not answered since <time>{Parts.Time(snapshot.Now)}</time>, and this page shows the state of that time. It
+            recovers by itself, but needs a reload if the browser has warned of its certificate. For a link to another manager, run
+            <code>swarm ui</code> there.
+            </p>
             <h1>{page.Title} <small>{(isReadOnly ? "read-only" : "")}</small></h1>
-            <div id="live">{page.Render(snapshot)}</div>
+            <div id="live" data-query="{page.Query}">{page.Render(snapshot)}</div>
             {page.Fixed}
             </main>
             """

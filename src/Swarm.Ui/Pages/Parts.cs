@@ -22,7 +22,7 @@ internal static class Parts
     /// <param name="empty">Shown instead of a table without rows.</param>
     internal static Html Table<T>(IReadOnlyCollection<T> rows, Html empty, params (string Name, Func<T, Html> Cell)[] columns)
     {
-        var head = columns.Select(column => Html.Of($"<th>{column.Name}</th>"));
+        var head = columns.Select(column => column.Name.Length > 0 ? Html.Of($"<th>{column.Name}</th>") : Html.Of($"<td></td>"));
         var body = rows.Take(MaxRows)
             .Select(row => columns.Select(column => Html.Of($"""<td data-name="{column.Name}">{column.Cell(row)}</td>""")))
             .Select(cells => Html.Of($"<tr>{cells}</tr>"));
@@ -49,9 +49,9 @@ internal static class Parts
     internal static string ToneOf(string state) =>
         state switch
         {
-            "running" or "ready" or "complete" or "current" or "stable" or "completed" or "updated" or "ran" => "good",
-            "failed" or "rejected" or "orphaned" or "down" or "away" or "diverged" or "nothing" or "rolled back" => "bad",
-            "shutdown" or "aside" or "unchanged" or "not begun" or "superseded" or "removed" => "muted",
+            "running" or "ready" or "complete" or "current" or "stable" or "completed" or "updated" or "ran" or "leader" or "won" => "good",
+            "failed" or "rejected" or "orphaned" or "down" or "away" or "diverged" or "nothing" or "rolled back" or "no answer" => "bad",
+            "shutdown" or "aside" or "unchanged" or "not begun" or "superseded" or "removed" or "follower" => "muted",
             _ => "busy",
         };
 

@@ -1,50 +1,67 @@
 using System.Security.Cryptography;
 using System.Text;
-using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Forecasts;
+using Swarm.Model;
 using Swarm.Store;
 
 namespace Swarm.Ui.Pages;
 
 /// <summary>The dry run of an action.</summary>
-/// <param name="Digest">Changes with the effect on the node, so that a form confirms only the one that its user has seen.</param>
-internal sealed record Preview(Html Text, string Digest)
+/// <param name="Digest">Changes with what is at stake, so that a form confirms only the effect that its user has seen.</param>
+/// <param name="Refusal">Why the action is not possible, or <c>null</c>.</param>
+internal sealed record Preview(Html Text, string Digest, string? Refusal = null)
 {
-    internal static async Task<Preview> OfAsync(StoreView view, PlanQueue plans, PageAction action, CancellationToken cancellation)
+    internal static async Task<Preview> OfAsync(
+        StoreView view,
+        PlanQueue plans,
+        Controls controls,
+        PageAction action,
+        CancellationToken cancellation
+    )
     {
-        if (action.Trial is not { } trial)
+        Forecast forecast = null!;
+        var refusal = await Refusals.OfAsync(async () =>
+            forecast = await plans.ForecastAsync(view, copy => action.Run(controls.On(copy), cancellation), cancellation)
+        );
+        if (refusal is not null)
         {
-            return new(Html.Empty, "");
+            return new(ParagraphOf(new($"This is not possible: {refusal}", IsWarning: true)), "", refusal);
         }
 
-        try
-        {
-            return Of(view, await plans.ForecastAsync(view, copy => trial.Run(copy, cancellation), cancellation), trial.NodeId);
-        }
-        catch (ControlException refusal)
-        {
-            // The action itself gets the same refusal.
-            return new(ParagraphOf(new(refusal.Reason, IsWarning: true)), "");
-        }
+        return Of(
+            view,
+            forecast,
+            action.Target.NodeId is { } id ? EffectsOn(view, id, forecast) : HarmTo(action.Target.Services, forecast)
+        );
     }
 
-    private static Preview Of(StoreView view, Forecast forecast, string nodeId)
+    private static Preview Of(StoreView view, Forecast forecast, IEnumerable<string> stakes)
     {
         var lines = new ForecastText(view).LinesOf(forecast);
-        var digest = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', EffectsOn(nodeId, forecast).Order(StringComparer.Ordinal))));
+        var text = string.Join('\n', stakes.Order(StringComparer.Ordinal));
+        var digest = text.Length == 0 ? "" : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
         var caveats = forecast.Caveats.Select(caveat => new ForecastLine(caveat, IsWarning: true));
-        return new(Html.Of($"{lines.Concat(caveats).Select(ParagraphOf)}"), Convert.ToHexStringLower(digest));
+        return new(Html.Of($"{lines.Concat(caveats).Select(ParagraphOf)}"), digest);
+    }
+
+    /// <summary>Only what lasts, because the tasks of a service that crashes change every few seconds, when a rollback is urgent.</summary>
+    private static IEnumerable<string> HarmTo(IReadOnlyList<string> services, Forecast forecast)
+    {
+        var losses = forecast.Data.Where(item => item.Fate == DataFate.StaysBehind).Select(item => (item.Service, Harm: item.Name));
+        var waits = forecast.Slots.Where(slot => slot.Action == SlotAction.Wait).Select(slot => (slot.Service, Harm: "waits"));
+        var outages = forecast.Outages.Where(outage => outage.Lasts).Select(outage => (outage.Service, Harm: "is down"));
+        return losses.Concat(waits).Concat(outages).Distinct().Where(one => services.Contains(one.Service)).Select(one => $"{one}");
     }
 
     /// <summary>
     /// Caveats, certainty and the nodes that tasks go to change with any other service that rolls, which must not keep an operator from
-    /// acting. So does the step at which an unfinished forecast ends.
+    /// acting. So does the step at which an unfinished forecast ends, for which the services on the node stand.
     /// </summary>
-    private static IEnumerable<string> EffectsOn(string nodeId, Forecast forecast)
+    private static IEnumerable<string> EffectsOn(StoreView view, string nodeId, Forecast forecast)
     {
         if (!forecast.IsFinished)
         {
-            return ["unfinished"];
+            return view.TasksOnNode(nodeId).Where(task => task.DesiredState <= TaskState.Running).Select(task => task.ServiceId).Distinct();
         }
 
         var slots = forecast.Slots.Where(slot => slot.FromNodeId == nodeId || slot.ToNodeId == nodeId).ToList();

@@ -13,6 +13,10 @@ namespace Swarm.Ui.Pages;
 /// <summary>The list of services, one service with its updates, tasks and log, and the shell of a task.</summary>
 internal static class ServicePages
 {
+    /// <summary>Number of earlier lines of each task that are shown, and that are searched.</summary>
+    internal const int Tail = 100,
+        SearchedTail = 10_000;
+
     private const string Section = "services";
 
     internal static Page List { get; } = new("Services", Section, RenderList);
@@ -27,8 +31,13 @@ internal static class ServicePages
                 <h2>Log</h2>
                 <form id="search" class="line">
                 <input type="search" aria-label="Text in the log" autocapitalize="off"><button>Search</button>
+                <label><input id="hold" type="checkbox">Hold</label>
                 </form>
-                <pre id="log" data-source="logs/{service.Id}" tabindex="0"></pre>
+                <pre id="log" data-source="logs/{service.Id}" tabindex="0" role="region" aria-label="Log"></pre>
+                <p id="dropped" class="busy"></p>
+                <p class="muted">
+                The log begins with the last {Tail} lines of each task, and a search covers the last {SearchedTail}.
+                </p>
                 """,
         };
     }
@@ -38,11 +47,9 @@ internal static class ServicePages
         {
             ServiceId = task.ServiceId,
             Fixed = $"""
-                <pre id="terminal" tabindex="0"></pre>
-                <form id="shell" class="line">
-                <input aria-label="Command" autocomplete="off" autocapitalize="off" spellcheck="false" autofocus>
-                <button>Run</button><button type="button" id="interrupt">Ctrl-C</button>
-                </form>
+                <link rel="stylesheet" href="/xterm.css">
+                <p class="actions"><button id="interrupt">Ctrl-C</button><span class="muted">Shift-Tab leaves the terminal.</span></p>
+                <div id="terminal"></div>
                 """,
         };
 
@@ -182,8 +189,11 @@ internal static class ServicePages
     private static Html Where(Snapshot snapshot, SwarmTask task) =>
         $"<p>Service {ServiceLink(task.ServiceName)} on {snapshot.View.Nodes.Find(task.NodeId)?.Description.Hostname}</p>";
 
-    private static Html Replicas(ServiceOverview service) =>
-        $"""<span class="{(service.Running < service.Desired ? "busy" : "good")}">{service.Running}/{service.Desired}</span>""";
+    private static Html Replicas(ServiceOverview service)
+    {
+        var isWhole = service.Completions is { } total ? total > 0 && service.Completed >= total : service.Running >= service.Desired;
+        return $"""<span class="{(isWhole ? "good" : "busy")}">{service.Replicas}</span>""";
+    }
 
     private static Html UpdateOf(StoreView view, Model.UpdateStatus update, ServiceUpdate? record)
     {

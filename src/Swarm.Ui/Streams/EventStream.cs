@@ -15,6 +15,17 @@ internal static class EventStream
         return response.WriteAsync("retry: 1000\n\n", cancellation);
     }
 
+    /// <summary>Tells the browser not to connect again.</summary>
+    internal static Task EndForGood(HttpResponse response)
+    {
+        response.StatusCode = StatusCodes.Status204NoContent;
+        return response.StartAsync();
+    }
+
     internal static Task SendAsync(HttpResponse response, string text, CancellationToken cancellation) =>
         response.WriteAsync($"data: {text.ReplaceLineEndings("\ndata: ")}\n\n", cancellation);
+
+    /// <summary>Sends an event of another type than "message", with one line.</summary>
+    internal static Task SendAsync(HttpResponse response, string type, string line, CancellationToken cancellation) =>
+        response.WriteAsync($"event: {type}\ndata: {line}\n\n", cancellation);
 }

@@ -1,8 +1,6 @@
 using System.Net.WebSockets;
 using System.Text;
 using Microsoft.AspNetCore.Http;
-using Swarm.Api.Http;
-using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Operations.Exec;
 using Swarm.Manager.Operations.Logs;
 using Swarm.Model;
@@ -14,18 +12,13 @@ namespace Swarm.Ui.Streams;
 /// <summary>Connects a browser to the logs and shells of tasks.</summary>
 internal sealed class TaskStreams(IObjectStore store, NodeTaskAccess tasks)
 {
-    /// <summary>Number of earlier lines of each task that are shown, and that are searched.</summary>
-    private const int Tail = 100,
-        SearchedTail = 10_000;
-
     /// <summary>The length of an RFC 3339 time up to its seconds.</summary>
     private const int TimeLength = 19;
 
-    /// <summary>The page shows plain lines, so programs must not move the cursor.</summary>
     private static readonly TaskExecCommand Shell = new()
     {
         Arguments = ["sh"],
-        Env = ["TERM=dumb"],
+        Env = ["TERM=xterm"],
         Tty = true,
         Stdin = true,
         EndsWithClient = true,
@@ -47,14 +40,14 @@ internal sealed class TaskStreams(IObjectStore store, NodeTaskAccess tasks)
             Follow: true,
             Since: null,
             Until: null,
-            search == "" ? Tail : SearchedTail
+            search == "" ? ServicePages.Tail : ServicePages.SearchedTail
         );
         List<string> missing = [];
         await foreach (var line in tasks.Logs.OfServiceAsync(serviceId, options, missing.Add, cancellation))
         {
             var name = SourceOf(line.Task, store.View.Nodes.Find(line.Task.NodeId));
             var time = Encoding.ASCII.GetString(line.TimeText.Span[..Math.Min(TimeLength, line.TimeText.Length)]).Replace('T', ' ');
-            var text = $"{time} {name} | {Encoding.UTF8.GetString(line.Text.Span).TrimEnd('\r', '\n')}";
+            var text = $"{time} {name} | {TerminalText.Visible(Encoding.UTF8.GetString(line.Text.Span))}";
 
             // A line without a time says that others are missing, which a search must not hide.
             if (time == "" || text.Contains(search, StringComparison.OrdinalIgnoreCase))
@@ -69,22 +62,44 @@ internal sealed class TaskStreams(IObjectStore store, NodeTaskAccess tasks)
         }
     }
 
+    /// <summary>Runs a shell until the browser leaves, which it does when it has got the shell's end.</summary>
     internal async Task RunShellAsync(WebSocket socket, string taskId, CancellationToken cancellation)
     {
-        await using var stream = new WebSocketConnection(socket);
-        string end;
-        try
+        using var left = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        await using var terminal = new ShellConnection(socket);
+        TaskExec exec = null!;
+        if (await Refusals.OfAsync(async () => exec = await tasks.Execs.CreateAsync(taskId, Shell, left.Token)) is { } refusal)
         {
-            var exec = await tasks.Execs.CreateAsync(taskId, Shell, cancellation);
-            await exec.RunAsync(stream, cancellation);
-            end = $"exit status {exec.ExitCode}";
-        }
-        catch (Exception e) when (e is ControlException or NoLeaderException)
-        {
-            end = e.Message;
+            await terminal.EndAsync(refusal, left.Token);
+            await terminal.SendAsync(left.Token);
+            return;
         }
 
-        await stream.WriteAsync(Encoding.UTF8.GetBytes($"\n[{end}]\n"), cancellation);
-        await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, cancellation);
+        await Task.WhenAll(RunAsync(), terminal.SendAsync(left.Token), ReceiveAsync());
+
+        async Task RunAsync()
+        {
+            var end = "the shell has failed";
+            try
+            {
+                end = await Refusals.OfAsync(() => exec.RunAsync(terminal, left.Token)) ?? $"exit status {exec.ExitCode}";
+            }
+            finally
+            {
+                await terminal.EndAsync(end, left.Token);
+            }
+        }
+
+        async Task ReceiveAsync()
+        {
+            try
+            {
+                await terminal.ReceiveAsync(exec.Resize, left.Token);
+            }
+            finally
+            {
+                await left.CancelAsync();
+            }
+        }
     }
 }
