@@ -96,22 +96,6 @@ public sealed partial class Lab
     public Task WipeDiskAsync(string node, CancellationToken cancellation) =>
         ChangeAsync(record => OnEachAsync(record, [node], machine => machine.Wipe()), cancellation);
 
-    /// <summary>
-    /// Loads the image on a running node that is in no cluster, such as a wiped one, and joins it through the other
-    /// running managers.
-    /// </summary>
-    /// <param name="busybox">As in <see cref="LabOptions.Busybox"/>.</param>
-    public Task RejoinAsync(string node, string? busybox, CancellationToken cancellation) =>
-        ChangeAsync(
-            async record =>
-            {
-                var formation = new ClusterFormation(this, record, static _ => { });
-                await formation.LoadImageAsync(record.Node(node).Name, busybox, cancellation);
-                await formation.JoinAsync(node, Running(), cancellation);
-            },
-            cancellation
-        );
-
     private Task OnDiskAsync(string node, Action<NodeDisk> action, CancellationToken cancellation) =>
         ChangeAsync(
             record =>

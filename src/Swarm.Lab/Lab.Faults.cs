@@ -89,41 +89,7 @@ public sealed partial class Lab
             throw new LabException($"{binary} does not exist");
         }
 
-        var started = await ChangeAsync(
-            async record =>
-            {
-                await Task.WhenAll(Machines(record, nodes).Select(m => m.ResumeAsync(cancellation)));
-                await OnEachAsync(record, nodes, machine =>
-                {
-                    if (machine.DiskState == DiskState.Broken)
-                    {
-                        machine.CutPower();
-                    }
-                    else
-                    {
-                        machine.StopDaemon();
-                    }
-                });
-                PrepareMachine(record);
-                record = WithRelay(record); // replaces a dead one
-                ConnectOutside(record);
-                foreach (var name in nodes)
-                {
-                    record = record.With(
-                        record.Node(name) with
-                        {
-                            Binary = binary is null ? record.Node(name).Binary : Path.GetFullPath(binary),
-                        }
-                    );
-                    var machine = Machine(record, record.Node(name));
-                    record = record.With(machine.Condition == NodeCondition.Off ? machine.SwitchOn() : machine.StartDaemon());
-                    _store.Save(record);
-                }
-
-                return record;
-            },
-            cancellation
-        );
+        var started = await ChangeAsync(record => StartDaemonsAsync(record, nodes, binary, cancellation), cancellation);
 
         // Wait without holding the lab's lock, so that a slow node does not delay other faults.
         await Task.WhenAll(Machines(started, nodes).Select(m => m.WaitListeningAsync(cancellation)));
@@ -153,7 +119,7 @@ public sealed partial class Lab
                 var machine = Machine(record, record.Node(node));
                 if (machine.Condition != NodeCondition.Off)
                 {
-                    machine.Squeeze(percent);
+                    machine.LimitCpu();
                 }
 
                 _store.Save(record);
@@ -190,6 +156,40 @@ public sealed partial class Lab
             },
             cancellation
         );
+
+    /// <summary>Returns the record with the new daemons, which may not listen yet.</summary>
+    private async Task<LabRecord> StartDaemonsAsync(
+        LabRecord record,
+        IReadOnlyList<string> nodes,
+        string? binary,
+        CancellationToken cancellation
+    )
+    {
+        await Task.WhenAll(Machines(record, nodes).Select(m => m.ResumeAsync(cancellation)));
+        await OnEachAsync(record, nodes, machine =>
+        {
+            if (machine.DiskState == DiskState.Broken)
+            {
+                machine.CutPower();
+            }
+            else
+            {
+                machine.StopDaemon();
+            }
+        });
+        PrepareMachine(record);
+        record = WithRelay(record); // replaces a dead one
+        ConnectOutside(record);
+        foreach (var name in nodes)
+        {
+            record = record.With(record.Node(name) with { Binary = binary is null ? record.Node(name).Binary : Path.GetFullPath(binary) });
+            var machine = Machine(record, record.Node(name));
+            record = record.With(machine.Condition == NodeCondition.Off ? machine.SwitchOn() : machine.StartDaemon());
+            _store.Save(record);
+        }
+
+        return record;
+    }
 
     private List<NodeMachine> Machines(LabRecord record, IReadOnlyList<string> nodes) =>
         [.. nodes.Select(record.Node).Select(node => Machine(record, node))];

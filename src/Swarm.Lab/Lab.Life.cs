@@ -11,10 +11,6 @@ namespace Swarm.Lab;
 
 public sealed partial class Lab
 {
-    /// <summary>Time within which managers that were switched on elect a leader, even on a busy machine.</summary>
-    private static readonly TimeSpan LeaderLimit = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan LeaderPoll = TimeSpan.FromMilliseconds(50);
-
     /// <summary>
     /// Creates a lab: sets up the network, starts the daemons in parallel, forms one cluster and loads an image on
     /// every node. Returns when all nodes are ready.
@@ -83,62 +79,6 @@ public sealed partial class Lab
             cancellation
         );
 
-    /// <summary>Adds a node to the running cluster and returns its name.</summary>
-    public Task<string> AddAsync(LabRole role, LabOptions options, LabProgress progress, CancellationToken cancellation) =>
-        ChangeAsync(
-            async record =>
-            {
-                LabOptions.CheckDisks(record.DiskBytes, record.Nodes.Length + 1);
-                var node = NewNode(record, role);
-                record = record with { Nodes = record.Nodes.Add(node) };
-                _store.Save(record);
-                try
-                {
-                    record = record.With(Machine(record, node).SwitchOn());
-                    record = await ApplyAsync(record);
-                    await Machine(record, record.Node(node.Name)).WaitListeningAsync(cancellation);
-                    var formation = new ClusterFormation(this, record, progress);
-                    await Task.WhenAll(
-                        formation.LoadImageAsync(node.Name, options.Busybox, cancellation),
-                        formation.JoinAsync(node.Name, Running(), cancellation)
-                    );
-                    await formation.WaitReadyAsync(Running(), cancellation);
-                    return node.Name;
-                }
-                catch (Exception)
-                {
-                    Machine(record, record.Node(node.Name)).Destroy();
-                    _store.Save(record.Without(node));
-                    throw;
-                }
-            },
-            cancellation
-        );
-
-    /// <summary>
-    /// Removes a node from the cluster and deletes it. With <paramref name="force"/>, the node is deleted even if
-    /// removing it from the cluster fails.
-    /// </summary>
-    public Task RemoveAsync(string name, bool force, CancellationToken cancellation) =>
-        ChangeAsync(
-            async record =>
-            {
-                var node = record.Node(name);
-                try
-                {
-                    await new ClusterFormation(this, record, static _ => { }).ReleaseAsync(name, Running(), cancellation);
-                }
-                catch (Exception e) when (force && e is not OperationCanceledException)
-                {
-                    // With force, the node is deleted anyway, and the cluster reports it as down.
-                }
-
-                Machine(record, node).Destroy();
-                await ApplyAsync(record.Without(node));
-            },
-            cancellation
-        );
-
     /// <summary>
     /// Shuts down all nodes like machines that are switched off: containers get SIGTERM and some time to end. Data, settings and
     /// published ports stay for <see cref="StartAsync"/>. Idempotent.
@@ -147,61 +87,28 @@ public sealed partial class Lab
         ChangeAsync(
             async record =>
             {
-                var machines = Machines(record, [.. record.Nodes.Select(n => n.Name)]);
-                await Task.WhenAll(machines.Select(m => m.ResumeAsync(cancellation)));
-
-                // Each shutdown blocks its thread, and the pool would add threads only slowly.
-                await Task.WhenAll(
-                    machines.Select(m =>
-                        Task.Factory.StartNew(m.ShutDown, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default)
-                    )
-                );
-                DisconnectOutside();
-                _fabric.Remove();
-                _store.Save(record with { Relay = null });
+                await ShutDownAsync(record, cancellation);
+                EndOwnProcesses(record);
             },
             cancellation
         );
 
     /// <summary>
     /// Switches on all nodes that are off or have no daemon, and starts the lab's other processes again. Also after a
-    /// restart of this machine. Returns when the cluster has a leader.
+    /// restart of this machine. Returns when the cluster has a leader, or its managers are locked.
     /// </summary>
     /// <exception cref="LabException">A published port is in use, a daemon does not start, or no manager becomes the leader.</exception>
     public async Task StartAsync(CancellationToken cancellation)
     {
-        var off = await ChangeAsync(
+        await ChangeAsync(
             record =>
             {
-                PrepareMachine(record);
-                foreach (var port in record.Ports)
-                {
-                    _forwarders.Start(record, port);
-                }
-
-                return Task.FromResult(
-                    record
-                        .Nodes.Where(n => Machine(record, n).Condition is NodeCondition.Off or NodeCondition.DaemonDown)
-                        .Select(n => n.Name)
-                        .ToList()
-                );
+                var off = record.Nodes.Where(n => Machine(record, n).Condition is NodeCondition.Off or NodeCondition.DaemonDown);
+                return SwitchOnAsync(record, [.. off.Select(n => n.Name)], cancellation);
             },
             cancellation
         );
-        await RestartAsync(off, cancellation);
-        var start = Host.Time.GetTimestamp();
-        while (!(await ClusterViewAsync(cancellation)).Any(node => node.Manager == "Leader"))
-        {
-            if (Host.Time.GetElapsedTime(start) > LeaderLimit)
-            {
-                throw new LabException(
-                    $"the nodes of lab {Name} are on, but no manager became the leader within {LeaderLimit.TotalSeconds:0} s: "
-                        + "see 'swarm lab logs m1'"
-                );
-            }
-
-            await Task.Delay(LeaderPoll, Host.Time, cancellation);
-        }
+        await WaitForLeaderAsync(cancellation);
     }
 
     /// <summary>
@@ -218,18 +125,7 @@ public sealed partial class Lab
 
     private async Task DemolishAsync(LabRecord record)
     {
-        // All daemons end first. Otherwise the remaining nodes would take over the tasks of the destroyed ones.
-        using (var daemons = HeldProcesses.Of(record.Nodes.Select(n => n.Daemon).OfType<ProcessIdentity>()))
-        {
-            daemons.Signal(Linux.Signal.Kill);
-        }
-
-        // One search for all nodes is much faster than one for each.
-        using (var held = HeldProcesses.Find([.. record.Nodes.Select(node => Machine(record, node).Processes)]))
-        {
-            held.Kill();
-        }
-
+        KillAll(record);
         await OnEachAsync(record, [.. record.Nodes.Select(n => n.Name)], machine => machine.Destroy());
         DisconnectOutside();
         _fabric.Remove();
@@ -238,6 +134,47 @@ public sealed partial class Lab
         MountTable.DetachBelow(Host.LabData(Name));
         Tree.Delete(Host.LabRun(Name));
         _store.Delete(Name);
+    }
+
+    private void KillAll(LabRecord record)
+    {
+        // All daemons end first. Otherwise the remaining nodes would take over the tasks of the destroyed ones.
+        using (var daemons = HeldProcesses.Of(record.Nodes.Select(n => n.Daemon).OfType<ProcessIdentity>()))
+        {
+            daemons.Signal(Linux.Signal.Kill);
+        }
+
+        // One search for all nodes is much faster than one for each.
+        using var held = HeldProcesses.Find([.. record.Nodes.Select(node => Machine(record, node).Processes)]);
+        held.Kill();
+    }
+
+    private async Task ShutDownAsync(LabRecord record, CancellationToken cancellation)
+    {
+        string[] names = [.. record.Nodes.Select(n => n.Name)];
+        await Task.WhenAll(Machines(record, names).Select(m => m.ResumeAsync(cancellation)));
+        await OnEachAsync(record, names, machine => machine.ShutDown());
+    }
+
+    /// <summary>Removes the network of a lab whose nodes are off, with all that runs beside them.</summary>
+    private void EndOwnProcesses(LabRecord record)
+    {
+        DisconnectOutside();
+        _fabric.Remove();
+        _store.Save(record with { Relay = null });
+    }
+
+    /// <summary>Starts the nodes and the lab's other processes, and waits until the daemons listen.</summary>
+    private async Task SwitchOnAsync(LabRecord record, IReadOnlyList<string> nodes, CancellationToken cancellation)
+    {
+        PrepareMachine(record);
+        foreach (var port in record.Ports)
+        {
+            _forwarders.Start(record, port);
+        }
+
+        record = await StartDaemonsAsync(record, nodes, binary: null, cancellation);
+        await Task.WhenAll(Machines(record, nodes).Select(m => m.WaitListeningAsync(cancellation)));
     }
 
     /// <summary>Saves the lab's record before any resource is created, so that `down` knows what to remove.</summary>
@@ -272,7 +209,13 @@ public sealed partial class Lab
         for (var i = 0; i < options.Managers + options.Workers; i++)
         {
             var node = NewNode(record, i < options.Managers ? LabRole.Manager : LabRole.Worker);
-            record = record with { Nodes = record.Nodes.Add(options.Nodes.Count > 0 ? node with { Name = options.Nodes[i] } : node) };
+            var name = options.Nodes.Count > 0 ? options.Nodes[i] : node.Name;
+            record = record with { Nodes = record.Nodes.Add(node with { Name = name, Size = options.Size }) };
+        }
+
+        foreach (var (name, size) in options.Sizes)
+        {
+            record = record.With(record.Node(name) with { Size = size });
         }
 
         foreach (var (name, binary) in options.Binaries)
@@ -313,10 +256,13 @@ public sealed partial class Lab
             progress($"{node.Name, -5} daemon is listening ({Elapsed(start)})");
         }
 
-        var formation = new ClusterFormation(this, record, progress) { Patience = LeaderLimit };
-        await Task.WhenAll(formation.LoadAndTryImageAsync(options.Busybox, cancellation), formation.FormAsync(cancellation));
-        await formation.WaitReadyAsync([.. record.Nodes.Select(n => n.Name)], cancellation);
-        progress($"lab {Name} is up: {Plural.Of(options.Managers, "manager")}, {Plural.Of(options.Workers, "worker")} ({Elapsed(start)})");
+        var formation = new ClusterFormation(this, record, progress);
+        var loading = formation.LoadAndTryImageAsync(options.Busybox, cancellation);
+        await Task.WhenAll(loading, options.Unjoined ? Task.CompletedTask : formation.FormAsync(cancellation));
+        var members = options.Unjoined
+            ? $"{Plural.Of(record.Nodes.Length, "node")} in no cluster"
+            : $"{Plural.Of(options.Managers, "manager")}, {Plural.Of(options.Workers, "worker")}";
+        progress($"lab {Name} is up: {members} ({Elapsed(start)})");
     }
 
     /// <summary>Creates what all nodes need, and what `lab stop` or a restart of this machine removes. Idempotent.</summary>

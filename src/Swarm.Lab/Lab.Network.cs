@@ -124,6 +124,7 @@ public sealed partial class Lab
                     },
                     cancellation
                 );
+                record = record with { FormerHosts = record.FormerHosts.SetItem(record.Node(node).Host, node) };
                 record = record.With(record.Node(node) with { Host = AddressPlan.FreeHost(record) });
 
                 // The firewall rules of the other nodes contain the address.
@@ -146,6 +147,7 @@ public sealed partial class Lab
         // Save the record first, so that a node that is off gets its rules when it is switched on. Until the nodes no longer
         // use the relay, the record names it.
         _store.Save(record with { Relay = record.Relay ?? before.Relay });
+        HostsFile.Write(Host, record);
         var on = record.Nodes.Where(n => Machine(record, n).Condition != NodeCondition.Off);
         await Task.WhenAll(on.Select(n => Task.Run(() => Apply(n.Name))));
         if (record.Relay is null && before.Relay is { } unused)

@@ -15,7 +15,7 @@ public sealed partial class Lab
         ChangeAsync(
             record =>
             {
-                var added = ports.Except(record.Ports).ToList();
+                var added = ports.ExceptBy(record.Ports.Select(one => (one.Port, one.Target)), one => (one.Port, one.Target)).ToList();
                 RequireDistinct([.. record.Ports, .. added]);
                 foreach (var port in ports.Where(port => !_forwarders.IsRunning(port)))
                 {

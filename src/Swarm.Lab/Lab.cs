@@ -125,6 +125,7 @@ public sealed partial class Lab
         return Machine(record, record.Node(node)).DiskState;
     }
 
+    /// <summary>Returns each node with the role with which it was created. <see cref="SurveyAsync"/> knows the present one.</summary>
     public IReadOnlyList<NodeEndpoint> Endpoints()
     {
         var record = Record;
@@ -146,12 +147,17 @@ public sealed partial class Lab
         return Machine(record, record.Node(node)).Members();
     }
 
-    /// <summary>Returns the names of the nodes whose daemon is running, managers first.</summary>
+    /// <summary>Returns the names of the nodes whose daemon is running, first those that were created as managers.</summary>
     public IReadOnlyList<string> Running()
     {
         var record = Record;
         return [.. record.Nodes.OrderBy(n => n.Role).Where(n => Machine(record, n).Condition == NodeCondition.Running).Select(n => n.Name)];
     }
+
+    /// <summary>Replaces this process with a command in a node's network, or with a shell. Returns only by throwing.</summary>
+    /// <exception cref="LabException">The node is off, or the program does not exist.</exception>
+    public void EnterShell(string node, IReadOnlyList<string> command) =>
+        NodeShell.Enter(Paths(node), node, HostsFile.Write(Host, Record), command);
 
     private NodeMachine Machine(LabRecord record, NodeRecord node) => new(Host, record, node);
 

@@ -11,8 +11,10 @@ namespace Swarm.Lab;
 /// </param>
 public sealed record LabHost(string DataRoot, string RunRoot, TimeProvider Time)
 {
-    public static LabHost Default(TimeProvider time) =>
-        UserSession.Current?.Host(time) ?? new("/var/lib/swarm/labs", "/run/swarm/labs", time);
+    public static LabHost Default(TimeProvider time) => UserSession.Current?.Host(time) ?? OfRoot(time);
+
+    /// <summary>Returns where root's labs are, also inside the session of another user.</summary>
+    public static LabHost OfRoot(TimeProvider time) => new("/var/lib/swarm/labs", "/run/swarm/labs", time);
 
     public string LabData(string lab) => Path.Combine(DataRoot, lab);
 

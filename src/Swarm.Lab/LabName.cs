@@ -20,6 +20,9 @@ public static partial class LabName
     /// <exception cref="LabException">The name is not valid for a node.</exception>
     public static string Node(string name) => Check(name, "node", MaxNodeLength);
 
+    /// <exception cref="LabException">The name is not valid for a snapshot.</exception>
+    public static string Snapshot(string name) => Check(name, "snapshot", MaxLabLength);
+
     private static string Check(string name, string what, int length) =>
         name.Length <= length && Plain().IsMatch(name) && name != Network.Fabric.BridgeName
             ? name

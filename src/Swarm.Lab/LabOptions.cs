@@ -19,6 +19,15 @@ public sealed record LabOptions
     /// </summary>
     public IReadOnlyList<string> Nodes { get; init; } = [];
 
+    /// <summary>Leaves the nodes in no cluster. The roles then only give them their names.</summary>
+    public bool Unjoined { get; init; }
+
+    /// <summary>Processors and memory of each node. If null, it has those of this machine.</summary>
+    public State.NodeSize? Size { get; init; }
+
+    /// <summary>Sizes of nodes that do not have <see cref="Size"/>, by node name.</summary>
+    public IReadOnlyDictionary<string, State.NodeSize> Sizes { get; init; } = new Dictionary<string, State.NodeSize>();
+
     /// <summary>Executable of the daemons. It must stay at this path as long as the lab exists.</summary>
     public required string Binary { get; init; }
 
@@ -77,7 +86,7 @@ public sealed record LabOptions
         LabName.Lab(Name);
         if (Managers < 1)
         {
-            throw new LabException("a lab needs at least one manager: --managers 1 or more");
+            throw new LabException("a lab needs at least one manager: --managers 1 or more. For nodes in no cluster, use --unjoined");
         }
 
         if (Workers < 0 || Managers + Workers > Network.AddressPlan.LastHost - Network.AddressPlan.FirstHost + 1)
@@ -107,6 +116,11 @@ public sealed record LabOptions
         foreach (var name in Nodes)
         {
             LabName.Node(name);
+        }
+
+        foreach (var size in Sizes.Values.Append(Size))
+        {
+            size?.Checked();
         }
 
         CheckDisks(DiskBytes, Managers + Workers);

@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
 using Swarm.Api.Client;
+using Swarm.Lab.Members;
 using Swarm.Lab.Nodes;
 using Swarm.Lab.State;
 
@@ -63,7 +64,7 @@ public sealed class ClusterFormationTests
         var lab = Lab.Open(temporary.Host, record.Name);
         Directory.CreateDirectory(lab.Paths("m1").Run);
         File.CreateSymbolicLink(lab.Paths("m1").Socket, manager.Client.Endpoint.SocketPath!);
-        await new ClusterFormation(lab, record, _ => { }) { Patience = patience }.WaitReadyAsync(["m1"], CancellationToken.None);
+        await new LabCluster(lab, ["m1"]) { Patience = patience }.WaitReadyAsync(new Dictionary<string, string> { ["m1"] = "a" }, default);
     }
 
     private static Task Failure(HttpStatusCode status) => Task.FromException(new EngineClientException(status, "no"));

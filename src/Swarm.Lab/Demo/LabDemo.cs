@@ -1,5 +1,6 @@
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
+using Swarm.Lab.Members;
 using Swarm.Lab.State;
 using Task = System.Threading.Tasks.Task;
 using WireTask = Swarm.Api.Wire.TaskInspect;
@@ -77,10 +78,22 @@ public sealed class LabDemo(LabHost host, LabOptions options, TextWriter output)
         var replaced = Elapsed(start);
         var written = await write;
         nodes = await remaining.UntilAsync("finding the new leader", Limit, NodesWithLeaderAsync, cancellation);
-        Print($"new leader: {nodes.First(n => n.Manager == "Leader").Hostname}");
+        var successor = nodes.First(n => n.Manager == "Leader").Hostname;
+        await PrintElectionsAsync(lab, successor, cancellation);
+        Print($"new leader: {successor}");
         Print($"next write accepted after {written}; all {Replicas} tasks running on other nodes after {replaced}");
         PrintTable(nodes, tasks);
         PrintNextSteps(lab, leader.Hostname, survivors[0]);
+    }
+
+    private async Task PrintElectionsAsync(Lab lab, string leader, CancellationToken cancellation)
+    {
+        using var client = lab.Connect(leader);
+        var state = await client.ConsensusLogAsync(entries: 0, cancellation);
+        foreach (var election in state.Elections?.Where(election => election is { Outcome: "won" } && election.Term == state.Term) ?? [])
+        {
+            Print(election.Text);
+        }
     }
 
     /// <summary>
@@ -144,7 +157,7 @@ public sealed class LabDemo(LabHost host, LabOptions options, TextWriter output)
         );
 
     private static async Task<IReadOnlyList<NodeView>?> NodesAsync(EngineClient client, CancellationToken cancellation) =>
-        [.. (await client.NodesAsync(cancellation)).Select(LabViews.Of).OrderBy(n => n.Hostname, StringComparer.Ordinal)];
+        [.. (await client.NodesAsync(cancellation)).Select(NodeViews.Of).OrderBy(n => n.Hostname, StringComparer.Ordinal)];
 
     private static async Task<IReadOnlyList<NodeView>?> NodesWithLeaderAsync(EngineClient client, CancellationToken cancellation) =>
         await NodesAsync(client, cancellation) is { } nodes && nodes.Any(n => n.Manager == "Leader") ? nodes : null;
@@ -172,6 +185,7 @@ public sealed class LabDemo(LabHost host, LabOptions options, TextWriter output)
               {swarm} lab{name} restart {killed}
               {swarm} lab{name} partition {alive}      then: {swarm} lab{name} heal
               eval "$({swarm} lab{name} use {alive})"       points swarm and docker at {alive}:
+              {swarm} raft
               {swarm} node ls
               {swarm} service ps {ServiceName}
               {swarm} service scale {ServiceName}=20

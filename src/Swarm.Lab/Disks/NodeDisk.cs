@@ -66,16 +66,7 @@ internal sealed class NodeDisk(LabPaths paths, long bytes, TimeProvider time)
 
         // The image contains the node's whole data root.
         File.SetUnixFileMode(Image, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        if (!Release(ReleaseLimit))
-        {
-            var devices = LoopDevice.Over(Image);
-            var users = ProcFs.All().Where(p => ProcFs.HasMounted(p.Identity.Pid, devices)).Select(p => p.Identity.Pid).ToList();
-            throw new LabException(
-                $"the disk of {paths.Namespace} ({string.Join(", ", devices)}) is still in use by "
-                    + (users.Count == 0 ? "a process outside the lab" : $"processes outside the lab: {string.Join(", ", users)}")
-            );
-        }
-
+        RequireReleased();
         MakeHomeShared();
         try
         {
@@ -92,6 +83,20 @@ internal sealed class NodeDisk(LabPaths paths, long bytes, TimeProvider time)
         catch (IOException error)
         {
             throw new LabException($"cannot mount the disk of {paths.Namespace}: {error.Message}", error);
+        }
+    }
+
+    /// <exception cref="LabException">A process outside the lab still uses the disk, although it is unmounted.</exception>
+    public void RequireReleased()
+    {
+        if (!Release(ReleaseLimit))
+        {
+            var devices = LoopDevice.Over(Image);
+            var users = ProcFs.All().Where(p => ProcFs.HasMounted(p.Identity.Pid, devices)).Select(p => p.Identity.Pid).ToList();
+            throw new LabException(
+                $"the disk of {paths.Namespace} ({string.Join(", ", devices)}) is still in use by "
+                    + (users.Count == 0 ? "a process outside the lab" : $"processes outside the lab: {string.Join(", ", users)}")
+            );
         }
     }
 

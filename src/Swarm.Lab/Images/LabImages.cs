@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 using Swarm.Api.Client;
 using Swarm.Images.Images;
 using Swarm.Linux;
@@ -6,13 +7,16 @@ using Swarm.Linux;
 namespace Swarm.Lab.Images;
 
 /// <summary>Puts images on all running nodes of a lab, so that no task has to wait for one, whichever nodes fail.</summary>
-public sealed class LabImages(Lab lab, LabProgress say)
+public sealed partial class LabImages(Lab lab, LabProgress say)
 {
     /// <summary>Number of lines from the end of a failed build that its error shows.</summary>
     private const int ShownLines = 30;
 
     /// <summary>The only nodes that get the images, or <c>null</c> for all that run.</summary>
     public IReadOnlyList<string>? Only { get; init; }
+
+    /// <summary>The engines from which a build gets the images that it cannot pull, or <c>null</c>.</summary>
+    public MachineEngines? Bases { get; init; }
 
     /// <summary>Returns the error for an image that an offline lab cannot get.</summary>
     public static LabException Missing(string image) =>
@@ -74,15 +78,34 @@ public sealed class LabImages(Lab lab, LabProgress say)
             start.Environment[name] = value;
         }
 
-        if (await new ProgramCall(start) { Input = input }.RunAsync(cancellation) is { ExitCode: not 0 } result)
+        // Only the builder knows which images a Dockerfile needs with these arguments, so each attempt may name another.
+        var copied = new HashSet<string>();
+        while (await new ProgramCall(start) { Input = input }.RunAsync(cancellation) is { ExitCode: not 0 } result)
         {
-            var lines = result.Error.ReplaceLineEndings("\n").TrimEnd('\n').Split('\n').TakeLast(ShownLines);
-            var output = string.Join('\n', lines.Select(line => "  " + line));
-            throw new LabException($"cannot build {image}{DiskAdvice(output)}{OfflineAdvice}:\n{output}");
+            var missing = UnresolvedImage().Match(result.Error) is { Success: true } match ? match.Groups[1].Value : null;
+            if (missing is null || !copied.Add(missing) || !await TryCopyBaseAsync(missing, nodes[0], cancellation))
+            {
+                var lines = result.Error.ReplaceLineEndings("\n").TrimEnd('\n').Split('\n').TakeLast(ShownLines);
+                var output = string.Join('\n', lines.Select(line => "  " + line));
+                throw new LabException($"cannot build {image}{DiskAdvice(output)}{OfflineAdvice(missing)}:\n{output}");
+            }
         }
 
         using var builder = lab.Connect(nodes[0]);
         await CopyAsync(builder, image, [.. nodes.Skip(1)], cancellation);
+    }
+
+    private async Task<bool> TryCopyBaseAsync(string image, string builder, CancellationToken cancellation)
+    {
+        using var engine = await (Bases?.FindAsync(image, say, cancellation) ?? Task.FromResult<EngineClient?>(null));
+        if (engine is null)
+        {
+            return false;
+        }
+
+        say($"copying {image}");
+        await CopyAsync(engine, image, [builder], cancellation);
+        return true;
     }
 
     private async Task CopyAsync(EngineClient engine, string image, IReadOnlyList<string> nodes, CancellationToken cancellation)
@@ -143,7 +166,10 @@ public sealed class LabImages(Lab lab, LabProgress say)
             : "";
 
     /// <summary>For a missing image a node advises `lab load`, but this lab ends with the failed build.</summary>
-    private string OfflineAdvice => lab.Record.Online ? "" : " (the lab is offline, so an archive in 'images' must have its base image)";
+    private string OfflineAdvice(string? missing) =>
+        missing is null || lab.Record.Online
+            ? ""
+            : $" (the lab is offline, so an engine of this machine or an archive in 'images' must have its base image {missing})";
 
     private IReadOnlyList<string> Nodes()
     {
@@ -155,4 +181,7 @@ public sealed class LabImages(Lab lab, LabProgress say)
 
         return nodes;
     }
+
+    [GeneratedRegex(@"failed to resolve source metadata for (\S+): ")]
+    private static partial Regex UnresolvedImage();
 }

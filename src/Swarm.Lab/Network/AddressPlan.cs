@@ -84,5 +84,5 @@ public static class AddressPlan
         throw new LabException($"lab {lab.Name} is full: it has {used.Count} nodes");
     }
 
-    private static IPAddress Address(int index, int host) => new([10, 77, (byte)index, (byte)host]);
+    internal static IPAddress Address(int index, int host) => new([10, 77, (byte)index, (byte)host]);
 }

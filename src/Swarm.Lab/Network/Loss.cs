@@ -25,7 +25,10 @@ public static class Loss
         ratio is >= 0 and <= 1
             ? ratio
             : throw new LabException(
-                string.Create(CultureInfo.InvariantCulture, $"invalid packet loss {ratio}: must be 0 (none) to 1 (all)")
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"invalid packet loss {ratio}: must be 0 (none) to 1 (all), or a percentage such as 2%"
+                )
             );
 
     /// <summary>

@@ -79,7 +79,8 @@ public sealed class PortForwarder(LabHost host, string lab, PublishedPort port)
     private async Task<Socket> ConnectAsync(CancellationToken cancellation)
     {
         var record = _store.Get(lab);
-        var nodes = Order(record.Nodes.Select(n => (n.Name, new NodeMachine(host, record, n).Condition)), _last).ToList();
+        var first = record.Ports.FirstOrDefault(published => published.Port == port.Port)?.Node ?? _last;
+        var nodes = Order(record.Nodes.Select(n => (n.Name, new NodeMachine(host, record, n).Condition)), first).ToList();
         var reached = nodes.FindAll(name => !Partition.Unheard(record, name).Contains(Cut.Outside));
         nodes = reached.Count > 0 ? reached : nodes;
         foreach (var name in nodes)

@@ -7,6 +7,9 @@ namespace Swarm.Lab.Network;
 /// <param name="Target">Port of the nodes, such as one that a service publishes.</param>
 public sealed record PublishedPort(int Port, int Target)
 {
+    /// <summary>The node that gets the connections while it accepts them. Without one, that is the node that got the last.</summary>
+    public string? Node { get; init; }
+
     /// <summary>Parses `8080:80`, or `8080` for the same port on both sides.</summary>
     /// <exception cref="LabException">The text is not a port or a pair of ports.</exception>
     public static PublishedPort Parse(string text) =>

@@ -1,8 +1,10 @@
+using System.Collections.Concurrent;
 using System.Net;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
 using Swarm.Engine.Containers.Wire;
 using Swarm.Images.Images;
+using Swarm.Lab.Members;
 using Swarm.Lab.Network;
 using Swarm.Lab.State;
 using Task = System.Threading.Tasks.Task;
@@ -16,18 +18,9 @@ internal sealed class ClusterFormation(Lab lab, LabRecord record, LabProgress pr
     public const int Port = 2377;
     public const string Image = "busybox:latest";
 
-    /// <summary>
-    /// Time within which all nodes must be ready. A cluster that takes longer will not recover without help.
-    /// </summary>
-    private static readonly TimeSpan ReadyLimit = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
-
     /// <summary>All nodes share this machine's CPUs. With more joins at once, the manager answers none of them in time.</summary>
     private static readonly int ConcurrentJoins = 4 * Environment.ProcessorCount;
     private const int MaxJoinAttempts = 3;
-
-    /// <summary>How long to wait for a leader. Managers that compete with starting nodes for the CPUs may hold an election.</summary>
-    public TimeSpan Patience { get; init; }
 
     public async Task LoadImageAsync(string node, string? busybox, CancellationToken cancellation)
     {
@@ -70,56 +63,55 @@ internal sealed class ClusterFormation(Lab lab, LabRecord record, LabProgress pr
     }
 
     /// <summary>
-    /// Creates the cluster on the first manager. The other managers join one after another, the workers several at a time.
+    /// Creates the cluster on the first manager, and returns when all nodes are ready. The other managers join one after another, the
+    /// workers several at a time.
     /// </summary>
     public async Task FormAsync(CancellationToken cancellation)
     {
         var first = record.Nodes[0];
+        var ids = new ConcurrentDictionary<string, string>();
         using (var client = lab.Connect(first.Name))
         {
-            await client.InitSwarmAsync(
-                new InitRequest { ListenAddr = $"0.0.0.0:{Port}", AdvertiseAddr = AdvertiseAddress(first) },
+            ids[first.Name] = await client.InitSwarmAsync(
+                new InitRequest { ListenAddr = $"0.0.0.0:{Port}", AdvertiseAddr = AdvertiseAddress(first.Name) },
                 cancellation
             );
         }
 
         progress($"{first.Name, -5} created the cluster");
+        var cluster = new LabCluster(lab, [first.Name]);
         var workers = Parallel.ForEachAsync(
             record.Nodes.Where(node => node.Role == LabRole.Worker),
             new ParallelOptions { MaxDegreeOfParallelism = ConcurrentJoins, CancellationToken = cancellation },
-            async (worker, token) => await JoinAsync(worker.Name, [first.Name], token)
+            async (worker, token) => ids[worker.Name] = await JoinAsync(worker.Name, worker.Role, cluster, token)
         );
         foreach (var manager in record.Nodes.Skip(1).Where(n => n.Role == LabRole.Manager))
         {
-            await JoinAsync(manager.Name, [first.Name], cancellation);
+            ids[manager.Name] = await JoinAsync(manager.Name, manager.Role, cluster, cancellation);
         }
 
         await workers;
+        await cluster.WaitReadyAsync(ids, cancellation);
     }
 
-    /// <param name="through">
-    /// Nodes to join through. The first manager among them that answers provides the join token.
-    /// </param>
-    public async Task JoinAsync(string name, IReadOnlyList<string> through, CancellationToken cancellation)
+    /// <summary>Returns the id that the node has got.</summary>
+    public async Task<string> JoinAsync(string name, LabRole role, LabCluster cluster, CancellationToken cancellation)
     {
-        var node = record.Node(name);
-        var (tokens, _) = await AskManagerAsync(through.Where(n => n != name), c => c.InspectSwarmAsync(cancellation), cancellation);
+        var tokens = (await cluster.AskAsync(manager => manager.InspectSwarmAsync(cancellation), cancellation)).JoinTokens!;
         var request = new JoinRequest
         {
             ListenAddr = $"0.0.0.0:{Port}",
-            AdvertiseAddr = AdvertiseAddress(node),
-            RemoteAddrs =
-            [
-                .. through.Where(n => n != name && record.Node(n).Role == LabRole.Manager).Select(n => AdvertiseAddress(record.Node(n))),
-            ],
-            JoinToken = node.Role == LabRole.Manager ? tokens.JoinTokens!.Manager : tokens.JoinTokens!.Worker,
+            AdvertiseAddr = AdvertiseAddress(name),
+            RemoteAddrs = [.. cluster.Managers.Select(AdvertiseAddress)],
+            JoinToken = role == LabRole.Manager ? tokens.Manager : tokens.Worker,
         };
         using var client = lab.Connect(name);
         await RetryWhileUnavailableAsync(
             () => client.JoinSwarmAsync(request, cancellation),
             reason => progress($"{name, -5} tries to join again: {reason}")
         );
-        progress($"{name, -5} joined as {node.Role.ToString().ToLowerInvariant()}");
+        progress($"{name, -5} joined as {role.ToString().ToLowerInvariant()}");
+        return (await client.InfoAsync(cancellation)).Swarm!.NodeID;
     }
 
     /// <summary>Repeats a join that reached no manager in time. The node keeps nothing of such an attempt.</summary>
@@ -139,98 +131,6 @@ internal sealed class ClusterFormation(Lab lab, LabRecord record, LabProgress pr
         }
     }
 
-    /// <summary>
-    /// Waits until a manager reports all these nodes as ready, and the managers among them as reachable.
-    /// </summary>
-    /// <exception cref="LabException">
-    /// The nodes are not ready in time. The message contains their last reported state.
-    /// </exception>
-    public async Task WaitReadyAsync(IReadOnlyList<string> names, CancellationToken cancellation)
-    {
-        var time = lab.Host.Time;
-        var start = time.GetTimestamp();
-        while (true)
-        {
-            var (nodes, _) = await AskManagerAsync(names, c => c.NodesAsync(cancellation), cancellation);
-            var views = nodes.Select(LabViews.Of).ToList();
-            var missing = names.Where(n => !views.Any(v => v.Hostname == n && IsReady(v, record.Node(n).Role))).ToList();
-            if (missing.Count == 0)
-            {
-                return;
-            }
-
-            if (time.GetElapsedTime(start) > ReadyLimit)
-            {
-                throw new LabException(
-                    $"{string.Join(", ", missing)} not ready after {ReadyLimit.TotalSeconds:0} s; "
-                        + $"last reported state: {string.Join("; ", views)}"
-                );
-            }
-
-            // Poll, because GET /nodes cannot wait and no event reports another node's state.
-            await Task.Delay(PollInterval, time, cancellation);
-        }
-    }
-
-    /// <summary>Removes a node from the cluster: demotes it, makes it leave and deletes its record.</summary>
-    public async Task ReleaseAsync(string name, IReadOnlyList<string> running, CancellationToken cancellation)
-    {
-        var others = running.Where(n => n != name).ToList();
-        var (nodes, manager) = await AskManagerAsync(others, c => c.NodesAsync(cancellation), cancellation);
-        var node = nodes.FirstOrDefault(n => n.Description?.Hostname == name);
-        if (node is null)
-        {
-            return;
-        }
-
-        using var through = lab.Connect(manager);
-        if (node.Spec?.Role == "manager")
-        {
-            await through.ChangeNodeAsync(node.ID, spec => spec with { Role = "worker" }, cancellation);
-        }
-
-        if (running.Contains(name))
-        {
-            using var own = lab.Connect(name);
-            await own.LeaveSwarmAsync(force: true, cancellation);
-        }
-
-        await through.RemoveNodeAsync(node.ID, force: true, cancellation);
-    }
-
-    /// <summary>Sends a request to each manager in turn until one answers, and repeats that while they have no leader.</summary>
-    private async Task<(T Answer, string Node)> AskManagerAsync<T>(
-        IEnumerable<string> names,
-        Func<EngineClient, Task<T>> ask,
-        CancellationToken cancellation
-    )
-    {
-        var start = lab.Host.Time.GetTimestamp();
-        while (true)
-        {
-            Exception? last = null;
-            foreach (var name in names.Where(n => record.Node(n).Role == LabRole.Manager))
-            {
-                using var client = lab.Connect(name);
-                try
-                {
-                    return (await ask(client), name);
-                }
-                catch (Exception e) when (e is EngineUnreachableException or EngineClientException)
-                {
-                    last = last is EngineClientException ? last : e;
-                }
-            }
-
-            if (last is not EngineClientException || lab.Host.Time.GetElapsedTime(start) >= Patience)
-            {
-                throw new LabException($"no manager of lab {record.Name} answers: {last?.Message ?? "none is running"}", last);
-            }
-
-            await Task.Delay(PollInterval, lab.Host.Time, cancellation);
-        }
-    }
-
     private static byte[] ArchiveOf(string busybox)
     {
         using var archive = new MemoryStream();
@@ -245,8 +145,5 @@ internal sealed class ClusterFormation(Lab lab, LabRecord record, LabProgress pr
         await client.LoadImagesAsync(content, cancellation);
     }
 
-    private static bool IsReady(NodeView view, LabRole role) =>
-        view.State == "ready" && (role == LabRole.Worker || view.Manager is "Leader" or "Reachable");
-
-    private string AdvertiseAddress(NodeRecord node) => $"{AddressPlan.Node(record, node)}:{Port}";
+    private string AdvertiseAddress(string node) => $"{AddressPlan.Node(record, record.Node(node))}:{Port}";
 }

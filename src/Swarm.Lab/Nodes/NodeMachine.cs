@@ -25,8 +25,7 @@ public enum NodeCondition
 /// <summary>Controls one node as a machine: its power, daemon and clock. It knows nothing about the cluster.</summary>
 internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
 {
-    /// <summary>Time within which a daemon must open its socket. After that, it is considered hung.</summary>
-    /// <summary>Only a daemon that hangs needs it, because an exit is noticed at once. A busy machine must not reach it.</summary>
+    /// <summary>Only a daemon that hangs needs this long to open its socket, and an exit is noticed at once.</summary>
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(2);
 
     /// <summary>
@@ -45,6 +44,9 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
     private readonly Fabric _fabric = new(host, lab.Name);
 
     private string ShutdownNotice => Path.Combine(Paths.Run, OwnNames.ShutdownNotice);
+
+    /// <summary>The lower of the limits that the node's size and its squeeze set, or null.</summary>
+    private int? CpuPercent => new[] { node.CpuPercent, node.Size?.Cpus is { } cpus ? (int)Math.Round(cpus * 100) : null }.Min();
 
     public LabPaths Paths { get; } = host.Paths(lab.Name, node.Name);
 
@@ -76,6 +78,7 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
     /// </summary>
     public NodeRecord SwitchOn()
     {
+        lab.RequireWhole();
         _fabric.Attach(lab, node);
         return StartDaemon();
     }
@@ -113,7 +116,12 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
 
         string[] variables =
         [
-            .. new NodeEnvironment(lab.Name, AddressPlan.Network(lab), lab.Online ? host.ImageSocket(lab.Name) : null).Variables,
+            .. new NodeEnvironment(lab.Name, AddressPlan.Network(lab), lab.Online ? host.ImageSocket(lab.Name) : null)
+            {
+                Cpus = node.Size?.Cpus,
+                MemoryBytes = node.Size?.MemoryBytes,
+            }.Variables,
+            $"{HostNames.Variable}={HostsFile.Write(host, lab)}",
             $"{Model.Thresholds.Variable}={lab.TinyThresholds}",
             $"{TaskHold.Variable}={host.Holds}",
             $"{SharedLayers.Variable}={(lab.SharesLayers ? host.Layers : "")}",
@@ -127,9 +135,15 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
             ManagerShare.Raise(started.Daemon, lab.Nodes.Length);
         }
 
-        if (node.CpuPercent is not null)
+        // Without root, a node has no cgroup. It only reports its size.
+        if (CpuPercent is not null && UserSession.Current is null)
         {
-            CpuLimit.Set(Paths.CgroupParent, node.CpuPercent, [started.Daemon.Pid]);
+            CpuLimit.Set(Paths.CgroupParent, CpuPercent, [started.Daemon.Pid]);
+        }
+
+        if (node.Size?.MemoryBytes is { } memory && UserSession.Current is null)
+        {
+            MemoryLimit.Set(Paths.CgroupParent, memory, started.Daemon.Pid);
         }
 
         if (node.DiskSpeed is not null)
@@ -261,8 +275,8 @@ internal sealed class NodeMachine(LabHost host, LabRecord lab, NodeRecord node)
         Tree.Delete(Paths.Data);
     }
 
-    /// <param name="percent">Percentage of one processor. Null removes the limit.</param>
-    public void Squeeze(int? percent) => CpuLimit.Set(Paths.CgroupParent, percent, Processes.Outside().Select(p => p.Identity.Pid));
+    /// <summary>Applies the node's size and its squeeze.</summary>
+    public void LimitCpu() => CpuLimit.Set(Paths.CgroupParent, CpuPercent, Processes.Outside().Select(p => p.Identity.Pid));
 
     /// <param name="speed">Null removes the limits.</param>
     public void Throttle(DiskSpeed? speed) =>

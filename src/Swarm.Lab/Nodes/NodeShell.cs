@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Swarm.Lab.Network;
+using Swarm.Lab.Processes;
 using Swarm.Linux;
 
 namespace Swarm.Lab.Nodes;
@@ -12,9 +13,9 @@ public static unsafe partial class NodeShell
 {
     private const int CloneNewUts = 0x04000000;
 
-    /// <summary>Replaces this process with a command in a node's network, or with a shell. Returns only by throwing.</summary>
-    /// <exception cref="LabException">The node is off, or the program does not exist.</exception>
-    public static void Enter(LabPaths paths, string node, IReadOnlyList<string> command)
+    /// <inheritdoc cref="Lab.EnterShell"/>
+    /// <param name="hosts">The file that the command sees as /etc/hosts.</param>
+    internal static void Enter(LabPaths paths, string node, string hosts, IReadOnlyList<string> command)
     {
         var file = Fabric.NamespaceFile(paths.Namespace);
         if (!NetworkNamespace.IsNamespace(file))
@@ -23,6 +24,7 @@ public static unsafe partial class NodeShell
         }
 
         Environment.SetEnvironmentVariable("DOCKER_HOST", paths.DockerHost);
+        LabNamespaces.RememberMounts();
         using var netns = NetworkNamespace.Open(file);
         netns.Run(() =>
         {
@@ -32,6 +34,8 @@ public static unsafe partial class NodeShell
                 throw new LabException($"cannot set the host name: {Marshal.GetLastPInvokeErrorMessage()}");
             }
 
+            MountNamespace.Enter();
+            MountNamespace.BindFile(hosts, HostNames.MachineFile);
             Replace(command.Count > 0 ? ["/usr/bin/env", "--", .. command] : ["/bin/bash", "-i"]);
         });
     }

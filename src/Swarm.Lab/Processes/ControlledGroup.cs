@@ -10,7 +10,7 @@ namespace Swarm.Lab.Processes;
 /// <param name="Folder">The node's cgroup. Limits of version 2 also apply to the cgroups in it.</param>
 internal sealed record ControlledGroup(string Folder, bool IsUnified)
 {
-    private const string DaemonGroup = "lab-daemon";
+    internal const string DaemonGroup = "lab-daemon";
 
     /// <summary>Returns the cgroup, or null if no hierarchy of this machine has the setting.</summary>
     /// <param name="controller">Name of the controller in version 1 and in version 2.</param>

@@ -26,9 +26,8 @@ public sealed class NodeProcesses(LabPaths paths, TimeProvider time)
 
     internal IReadOnlyList<ProcessEntry> Find(ProcessCensus census) => census.Of(paths);
 
-    /// <summary>Returns the processes that are not in the node's cgroup: daemon, shims and shells.</summary>
-    public IEnumerable<ProcessEntry> Outside() =>
-        Find().Where(p => !ProcFs.Cgroups(p.Identity.Pid).Any(path => IsInside(path, "/" + paths.CgroupParent)));
+    /// <summary>Returns the processes that are in no container's cgroup: daemon, shims and shells.</summary>
+    public IEnumerable<ProcessEntry> Outside() => Find().Where(p => !ProcFs.Cgroups(p.Identity.Pid).Any(IsOfContainer));
 
     /// <summary>
     /// Kills all processes, oldest first. The daemon dies before its containers, so it cannot report their exit, as in
@@ -125,6 +124,9 @@ public sealed class NodeProcesses(LabPaths paths, TimeProvider time)
             await Task.Delay(PollInterval, time, cancellation);
         }
     }
+
+    private bool IsOfContainer(string cgroup) =>
+        IsInside(cgroup, "/" + paths.CgroupParent) && Path.GetFileName(cgroup) != ControlledGroup.DaemonGroup;
 
     internal static bool IsInside(string path, string folder) => path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal);
 }

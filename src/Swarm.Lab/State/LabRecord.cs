@@ -79,6 +79,14 @@ public sealed record LabRecord
     [JsonInclude]
     internal ProcessIdentity? Owner { get; init; }
 
+    /// <summary>The nodes that have moved, by the last octets of the addresses at which the managers may still know them.</summary>
+    [JsonInclude]
+    internal ImmutableDictionary<int, string> FormerHosts { get; init; } = [];
+
+    /// <summary>The snapshot to which the nodes have begun to return, while their files are a mixture. Otherwise null.</summary>
+    [JsonInclude]
+    internal string? Restoring { get; init; }
+
     /// <summary>Images that `lab load` put on the nodes: their names, and paths of archives.</summary>
     public ImmutableArray<string> Images { get; init; } = [];
 
@@ -110,12 +118,36 @@ public sealed record LabRecord
         this with
         {
             Nodes = Nodes.Remove(Node(node.Name)),
+            FormerHosts = FormerHosts.RemoveRange(FormerHosts.Where(former => former.Value == node.Name).Select(former => former.Key)),
             Partition = [.. Partition.Select(group => group.Remove(node.Name)).Where(group => group.Length > 0)],
             Cuts = Cuts.RemoveAll(cut => cut.From == node.Name || cut.To == node.Name),
             Links = Links.RemoveAll(link => link.From == node.Name || link.To == node.Name),
         };
 
     public LabRecord With(NodeRecord node) => this with { Nodes = Nodes.Replace(Node(node.Name), node) };
+
+    /// <summary>Returns the record with the nodes of an earlier one, all switched off, and with their faults and content.</summary>
+    internal LabRecord WithNodesOf(LabRecord earlier) =>
+        this with
+        {
+            Nodes = [.. earlier.Nodes.Select(node => node with { Daemon = null })],
+            FormerHosts = earlier.FormerHosts,
+            Partition = earlier.Partition,
+            Cuts = earlier.Cuts,
+            Delay = earlier.Delay,
+            Links = earlier.Links,
+            Images = earlier.Images,
+            Stacks = earlier.Stacks,
+        };
+
+    /// <exception cref="LabException">The return to a snapshot was interrupted.</exception>
+    internal void RequireWhole()
+    {
+        if (Restoring is { } snapshot)
+        {
+            throw new LabException($"lab {Name} has only partly returned to a snapshot: repeat 'swarm lab snapshot restore {snapshot}'");
+        }
+    }
 }
 
 /// <param name="File">Absolute path of the compose file.</param>
@@ -132,11 +164,14 @@ public sealed record NodeRecord
 {
     public required string Name { get; init; }
 
-    /// <summary>Role with which the node joined. A later promotion does not change it.</summary>
+    /// <summary>Role with which the node was created. Only its daemon and the managers know the present one.</summary>
     public required LabRole Role { get; init; }
 
     /// <summary>Fourth octet of the node's address.</summary>
     public required int Host { get; init; }
+
+    /// <summary>The node's processors and memory, or null if it has those of this machine.</summary>
+    public NodeSize? Size { get; init; }
 
     /// <summary>Absolute path of the daemon's executable, or null to use the lab's.</summary>
     public string? Binary { get; init; }

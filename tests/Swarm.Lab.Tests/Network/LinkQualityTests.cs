@@ -43,7 +43,7 @@ public sealed class LinkQualityTests
         var delay = TimeSpan.FromMilliseconds(10);
         Rejects("invalid delay of 11000 ms: must be 0 to 10000 ms", new LinkQuality { Delay = TimeSpan.FromSeconds(11) });
         Rejects("invalid jitter of 20 ms: must be 0 to the delay (10 ms)", new LinkQuality { Delay = delay, Jitter = 2 * delay });
-        Rejects("invalid packet loss 2: must be 0 (none) to 1 (all)", new LinkQuality { Loss = 2 });
+        Rejects("invalid packet loss 2: must be 0 (none) to 1 (all), or a percentage such as 2%", new LinkQuality { Loss = 2 });
         Rejects("packets change their order only with jitter: add --jitter", new LinkQuality { Delay = delay, Reorder = true });
         Rejects("invalid rate of 10 bit/s: must be 1kbit to 100gbit, or 0 for no limit", new LinkQuality { Rate = 10 });
 
