@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Swarm.Api.Client;
 using Swarm.Api.Wire;
+using Swarm.Lab.Members;
 using Swarm.Lab.Nodes;
 using Swarm.Lab.State;
 using LabApi = Swarm.Lab.Lab;
@@ -27,12 +28,20 @@ public sealed class ClusterAccess(LabApi lab, TimeProvider time, string? client 
 
     public TimeProvider Time { get; } = time;
 
-    /// <summary>The names of all nodes that joined as managers, whatever their current role.</summary>
-    public IReadOnlyList<string> Managers { get; } = Names(lab, LabRole.Manager);
+    /// <summary>The names of all nodes that were managers at the start, whatever their current role.</summary>
+    public IReadOnlyList<string> Managers { get; private init; } = Names(lab, LabRole.Manager);
 
-    public IReadOnlyList<string> Workers { get; } = [.. Names(lab, LabRole.Worker).Where(n => n != client)];
+    public IReadOnlyList<string> Workers { get; private init; } = [.. Names(lab, LabRole.Worker).Where(n => n != client)];
 
     public IEnumerable<string> Nodes => Managers.Concat(Workers);
+
+    /// <summary>Returns the access to a user's lab, in which the roles may have changed since its creation.</summary>
+    internal static async Task<ClusterAccess> OfSurveyAsync(LabApi lab, CancellationToken cancellation)
+    {
+        var survey = await lab.AskDaemonsAsync(NodeAnswer.Patience, cancellation);
+        var nodes = survey.Answers.Select(answer => answer.Name).ToLookup(survey.RoleOf);
+        return new ClusterAccess(lab, lab.Host.Time) { Managers = [.. nodes[LabRole.Manager]], Workers = [.. nodes[LabRole.Worker]] };
+    }
 
     public EngineClient Client(string node) => _clients.GetOrAdd(node, Lab.Connect);
 

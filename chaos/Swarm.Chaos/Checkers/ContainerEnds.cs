@@ -14,6 +14,9 @@ internal static class ContainerEnds
     /// <summary>The time in which a health check with the default settings fails, and the grace period after that.</summary>
     private static readonly TimeSpan CheckTime = TimeSpan.FromSeconds(100);
 
+    /// <summary>A replacement that has worked for this time is past whatever its predecessor has left.</summary>
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(10);
+
     private static readonly string[] Killing = ["kill", "power-cut", "bitflip", "truncate", "clock-lost"];
 
     private static readonly string[] Stopping = ["update", "rollback", "stop", "drain"];
@@ -28,7 +31,7 @@ internal static class ContainerEnds
     /// <param name="mayExit">The services that are meant to crash and restart when another one fails.</param>
     public static Finding? Check(StackEvidence stack, IReadOnlyList<FaultEvent> faults, IReadOnlyList<string> mayExit)
     {
-        var (damage, remarks) = (new List<(string Service, string Text, bool IsCertain)>(), new List<string>());
+        var (damage, remarks) = (new List<(TaskRun Run, string Text, bool IsCertain)>(), new List<string>());
         var ended =
             from run in stack.Tasks
             join service in stack.Services on run.Service equals service.Name
@@ -36,17 +39,18 @@ internal static class ContainerEnds
             select (run, service, run.End);
         foreach (var (run, service, end) in ended)
         {
-            var earlier = faults.Where(fault => !fault.Skipped && fault.Start <= run.To).ToList();
+            var earlier = faults.Where(fault => fault.HadEffect && fault.Start <= run.To).ToList();
             var latest = earlier.MaxBy(fault => fault.Start);
             var own = earlier.FindAll(fault => Hit(fault, run) && MayEnd(fault, run, latest!));
             var isDisturbed = earlier.Exists(fault => fault.Disturbs(run.To, run.To));
             var name = $"{run.Name} on {run.Node} at {run.To.TotalSeconds:0.0} s";
-            var isAllowed = own.Exists(fault => Forces(fault, run, service)) || (latest is not null && mayExit.Contains(run.Service));
+            var isForced = own.Exists(fault => Forces(fault, run, service) && !HasOutlived(fault, run, earlier, stack));
+            var isAllowed = isForced || (latest is not null && mayExit.Contains(run.Service));
             if (!isAllowed && !end.WasStopped && (end.Status != 0 || end.WasUnhealthy || isDisturbed))
             {
                 var lastLine = string.Concat(run.Log.TakeLast(1).Select(line => ": " + line.Text));
                 var isStarved = IsStarved(stack.Stalls, run, isDisturbed ? latest : null);
-                damage.Add((run.Service, $"{name}: {Describe(end, latest)}{lastLine}", !isStarved));
+                damage.Add((run, $"{name}: {Describe(end, latest)}{lastLine}", !isStarved));
             }
             else if (Remark(end, service, own.FindAll(fault => fault.Start >= run.From), latest) is { } remark)
             {
@@ -56,18 +60,31 @@ internal static class ContainerEnds
 
         if (damage.Count == 0)
         {
-            var count = $"{Plural.Of(remarks.Count, "container")} ended in an unexpected way";
-            return remarks.Count == 0 ? null : new Finding(Property, Verdict.Held, count, [.. remarks.Take(Finding.MaxDetails)]);
+            var count = Plural.Of(remarks.Count, "container");
+            var held = new Finding(
+                Property,
+                Verdict.Held,
+                $"{count} ended in a way that a fault explains",
+                [.. remarks.Take(Finding.MaxDetails)]
+            );
+            return remarks.Count == 0 ? null : held with { Excused = [$"the end of {count}"] };
         }
 
         var (summary, lines) = (
             $"{damage.Count} ended although no fault forced that",
             damage.Select(one => one.Text).Take(Finding.MaxDetails - 1)
         );
-        var names = string.Join(',', damage.Select(one => one.Service).Distinct());
+        var names = string.Join(',', damage.Select(one => one.Run.Service).Distinct());
         var advice = $"If that is meant to happen in such a fault, add `may-exit: [{names}]` to the scenario, or `--may-exit {names}`.";
+        var first = damage[0].Run;
+        var gist = first.End!.WasUnhealthy
+            ? $"the health check of {first.Name} failed"
+            : $"{first.Name} exited with status {first.End.Status}";
         return damage.Exists(one => one.IsCertain)
-            ? Finding.Violated(Property, summary, lines.Append(advice))
+            ? Finding.Violated(Property, summary, lines.Append(advice)) with
+            {
+                Gist = gist,
+            }
             : Finding.Unknown(Property, summary, lines.Prepend(stack.Stalls.Doubt));
     }
 
@@ -109,6 +126,18 @@ internal static class ContainerEnds
         // A cut between two services belongs to neither, but a member of a store is not healthy without the others.
         var isUnhealthy = run.End!.WasUnhealthy && fault.Peers.All(service.Peers.Contains);
         return wasThere && (Ending.Contains(fault.Kind) || isUnhealthy);
+    }
+
+    /// <summary>Whether a replacement has worked after all faults. A long `steady` keeps the recovery open beyond that.</summary>
+    private static bool HasOutlived(FaultEvent kill, TaskRun run, List<FaultEvent> faults, StackEvidence stack)
+    {
+        var since = run.To - Settling;
+        var isReplacement = Killing.Contains(kill.Kind) && !Lasting.Contains(kill.Kind) && run.From > kill.Start;
+        var hasRunUndisturbed = run.From < since && faults.TrueForAll(fault => fault.End < since);
+        var before = stack
+            .Probes.SelectMany(probe => probe.Samples)
+            .Where(sample => sample.Invoked > since && sample.Invoked < run.To - (Settling / 2));
+        return isReplacement && hasRunUndisturbed && before.All(sample => sample.IsGood);
     }
 
     /// <summary>A health check fails for some time before its container ends. An exit during a fault has a better explanation.</summary>

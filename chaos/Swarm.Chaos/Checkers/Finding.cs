@@ -26,6 +26,15 @@ public sealed record Finding(string Property, Verdict Verdict, string Summary, I
     /// <summary>Indicates that the details are the end of a program's output, whose last lines say most.</summary>
     internal bool QuotesOutput { get; init; }
 
+    /// <summary>What went wrong, for the first line of a report. <c>null</c> if the property and the summary say that.</summary>
+    internal string? Gist { get; init; }
+
+    /// <summary>When the damage began, if that is known to be earlier than its discovery.</summary>
+    internal TimeSpan? Began { get; init; }
+
+    /// <summary>What did not count against the property, for the last line of a report.</summary>
+    internal IReadOnlyList<string> Excused { get; init; } = [];
+
     public static Finding Held(string property, string summary) => new(property, Verdict.Held, summary, []);
 
     public static Finding Unknown(string property, string summary, params IEnumerable<string> details) =>

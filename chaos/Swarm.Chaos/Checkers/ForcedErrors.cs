@@ -51,8 +51,7 @@ internal sealed class ForcedErrors(ProbeSpec probe, StackEvidence stack, IReadOn
             return $"{request}, and no fault explains it.";
         }
 
-        var remedy = fault.Kind == "pause" ? OutageRemedy.OfHang(_probed!.Name, fault.Hits[0].Service) : OutageRemedy.OfUpdate(fault);
-        return $"{request} in fault {fault.Number} ({fault.What}). {remedy}";
+        return $"{request} in fault {fault.Number} ({fault.What}). {Remedy(fault, failed)}";
     }
 
     private bool IsForced(ProbeSample sample) => sample.Error != probe.Wrong && Disturbing(sample).Count > 0 && Demanding(sample) is null;
@@ -68,24 +67,33 @@ internal sealed class ForcedErrors(ProbeSpec probe, StackEvidence stack, IReadOn
         }
 
         var isOwn = only.Hits.Any(hit => hit.Service == _probed.Name);
+        var concernsProbe = isOwn || only.ChangesVersion;
         var away = only.Hits.Where(hit => !only.ChangesVersion || only.ReplacedServers.Contains(hit.Service));
         var isDemanding = only.Kind switch
         {
-            "update" or "rollback" => (isOwn || only.ChangesVersion) && away.All(IsRolling) && probe.Command is null && !IsEarly(sample),
+            "update" or "rollback" => concernsProbe && away.All(IsRolling) && probe.Command is null,
             "pause" => !isOwn && only.Hits.Count == 1 && sample.Error == probe.Unanswered && sample.Invoked >= only.Start,
             _ => false,
         };
         return isDemanding ? only : null;
     }
 
-    /// <summary>Whether other replicas serve while one is replaced. Behind a caller, a new one needs a health check for that.</summary>
-    private bool IsRolling(ServiceHit hit) =>
-        hit.Of > 1
-        && stack.Services.Any(service =>
-            service.Name == hit.Service && service.Data.Count == 0 && (service.HasHealthCheck || service == _probed)
-        );
+    /// <summary>Whether another task serves while one is replaced. Behind a caller, a new one needs a health check for that.</summary>
+    private bool IsRolling(ServiceHit hit)
+    {
+        var service = stack.Services.FirstOrDefault(service => service.Name == hit.Service);
+        var hasSpare = hit.Of > 1 || service?.StartsFirst == true;
+        return hasSpare && service is { Data.Count: 0 } && (service.HasHealthCheck || service == _probed);
+    }
 
-    /// <summary>Without a health check, a new task gets requests before its program listens.</summary>
-    private bool IsEarly(ProbeSample sample) =>
-        !_probed!.HasHealthCheck && sample.Error?.Contains("refused", StringComparison.Ordinal) == true;
+    private string Remedy(FaultEvent fault, ProbeSample failed)
+    {
+        if (fault.Kind == "pause")
+        {
+            return OutageRemedy.OfHang(_probed!.Name, fault.Hits[0].Service);
+        }
+
+        var isEarly = !_probed!.HasHealthCheck && failed.Error!.Contains("refused", StringComparison.Ordinal);
+        return isEarly ? OutageRemedy.OfEarlyRequests(_probed.Name) : OutageRemedy.OfUpdate(fault);
+    }
 }

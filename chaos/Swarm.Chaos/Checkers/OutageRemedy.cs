@@ -20,6 +20,9 @@ internal static class OutageRemedy
         (fault.ChangesVersion ? "Each version must work beside the other, and with its data. " : "")
         + "On SIGTERM, a server must finish its open requests, and a new one needs a health check.";
 
+    public static string OfEarlyRequests(string service) =>
+        $"Add a health check to {service}, or its new tasks get requests before their program listens.";
+
     /// <summary>The run does not know whether the calls have no timeout, or a longer one.</summary>
     public static string OfHang(string caller, string dependency) =>
         $"To answer in that time, {caller} must give up on {dependency} sooner.";

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Swarm.Api.Client;
 using Swarm.Chaos.Histories;
 using Swarm.Chaos.Probes;
 
@@ -31,13 +32,16 @@ internal sealed class ProbeAnswered(int index) : IChecker
         var failed = samples.FindAll(sample => !sample.IsGood);
         if (!spec.Enforces(ProbeLimit.Errors) && failed.FindAll(sample => sample.Error == spec.Wrong) is [var wrong, ..])
         {
-            return Finding.Violated(spec.Name, summary, forced.Explain(wrong));
+            return Finding.Violated(spec.Name, summary, forced.Explain(wrong)) with { Gist = $"{spec.Name}: {spec.Wrong}" };
         }
 
         var endsDown = all.Outages is [.., { IsOver: false } last] && last.Length > spec.LongestGap;
         if (broken == ProbeLimit.None && (endsDown || (spec.ExcusesForced && probe.Samples.Any(forced.LacksRecovery))))
         {
-            return Finding.Unknown(spec.Name, $"{all.Failed} of {all.Asked} failed, and no recovery followed the last of them");
+            return Finding.Unknown(
+                spec.Name,
+                $"{all.Failed} of {all.Asked} failed, and the application as a whole did not recover afterwards"
+            );
         }
 
         // Failures outside all faults are acceptable only within an error limit and a timeout that the scenario sets.
@@ -56,12 +60,20 @@ internal sealed class ProbeAnswered(int index) : IChecker
         {
             var slow = probe.Samples.Select(forced.Remark).OfType<string>().Take(1);
             var remarks = Explain(exceeded & spec.Unset).Concat(spec.ExcusesForced ? slow : []);
-            return new Finding(spec.Name, Verdict.Held, summary, [.. remarks.Select(remark => "Remark: " + remark)]);
+            var held = new Finding(spec.Name, Verdict.Held, summary, [.. remarks.Select(remark => "Remark: " + remark)]);
+            string[] failures = all.Failed == 0 ? [] : [$"{Plural.Of(all.Failed, "failed request")} of {spec.Name}"];
+            string[] limits = held.Details.Count == 0 ? [] : ["waits and outages for which no probe sets a limit"];
+            return held with { Excused = [.. failures, .. limits] };
         }
 
+        var hasOnlyErrors = broken == ProbeLimit.Errors;
+        var gist = hasOnlyErrors ? $"{spec.Name}: {Plural.Of(failed.Count, "request")} failed ({failed[0].Error})" : null;
         return (broken & Certain(spec, samples, all.Outages, evidence)) == ProbeLimit.None
             ? Finding.Unknown(spec.Name, summary, [stack.Stalls.Doubt, .. Explain(broken)])
-            : Finding.Violated(spec.Name, summary, Explain(broken));
+            : Finding.Violated(spec.Name, summary, Explain(broken)) with
+            {
+                Gist = gist,
+            };
 
         IEnumerable<string> Explain(ProbeLimit limits)
         {

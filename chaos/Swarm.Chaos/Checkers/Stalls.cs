@@ -20,7 +20,11 @@ internal sealed record Stalls(IReadOnlyList<(TimeSpan From, TimeSpan To)> Times)
     /// <summary>Makes a violation unknown if the application did not get the time that it was given.</summary>
     public Finding Weigh(Finding finding, TimeSpan from, TimeSpan to) =>
         finding.Verdict == Verdict.Violated && Explain(from, to)
-            ? Finding.Unknown(finding.Property, finding.Summary, [Doubt, .. finding.Details])
+            ? finding with
+            {
+                Verdict = Verdict.Unknown,
+                Details = [.. finding.Details.Prepend(Doubt).Take(Finding.MaxDetails)],
+            }
             : finding;
 
     public Stalls WithBrokenLab(TimeSpan from, TimeSpan to, string reason) =>

@@ -57,7 +57,10 @@ internal sealed class VolumesKept : IChecker
             Verdict.Held,
             $"replacements that found their data: {replaced}",
             [.. allowed.Distinct().Take(Finding.MaxDetails)]
-        );
+        )
+        {
+            Excused = allowed.Count == 0 ? [] : ["the loss of volumes that are not meant to last"],
+        };
     }
 
     private static string Change(TaskRun before, TaskRun after)

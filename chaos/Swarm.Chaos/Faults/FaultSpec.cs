@@ -80,6 +80,9 @@ public sealed record FaultSpec
     /// <summary>The services whose health checks must have had all their retries before the fault ends, separated by commas.</summary>
     internal string? Outlasts { get; init; }
 
+    /// <summary>How long a pause of containers may go on after <see cref="For"/>, until each caller has given up a request.</summary>
+    internal TimeSpan? Timeouts { get; init; }
+
     /// <summary>Whether <c>which</c> narrows the target when the fault happens.</summary>
     internal bool IsAimed => HitsWriter || HitsFollower || Which is not null;
 

@@ -13,7 +13,7 @@ public sealed class TaskHttpFault : TaskFault
     internal override bool AddsUp => true;
 
     protected override string Describe(FaultSpec spec) =>
-        $"gave {spec.Ratio * 100:0.##} % of the requests{(spec.To is null ? "" : " from " + spec.To)} {spec.Answer}";
+        $"gave {spec.Answer} to {spec.Ratio * 100:0.##} % of the requests{(spec.To is null ? "" : " from " + spec.To)}";
 
     protected override async Task<Func<CancellationToken, Task>> ChangeAsync(
         ContainerAccess container,

@@ -71,9 +71,18 @@ public sealed record FaultEvent(
     /// <summary>Indicates that the run proves as much without it.</summary>
     internal bool IsOptional { get; init; }
 
+    /// <summary>The services that were killed and started again while it lasted, separated by commas, or <c>null</c>.</summary>
+    internal string? Restarted { get; init; }
+
+    /// <summary>Indicates the kill of such services, which has the number of that fault.</summary>
+    internal bool IsRestart { get; init; }
+
+    /// <summary>Whether it can be the cause of anything, or excuse it.</summary>
+    internal bool HadEffect => !Skipped && Unfelt is null;
+
     /// <summary>Whether it has happened as planned, and can have had an effect.</summary>
-    internal bool WasFelt => !Skipped && Error is null && Unfelt is null;
+    internal bool WasFelt => HadEffect && Error is null;
 
     /// <summary>Whether a period touches the time from the fault's start to the recovery.</summary>
-    internal bool Disturbs(TimeSpan from, TimeSpan to) => !Skipped && Start <= to && from <= (Recovered ?? TimeSpan.MaxValue);
+    internal bool Disturbs(TimeSpan from, TimeSpan to) => HadEffect && Start <= to && from <= (Recovered ?? TimeSpan.MaxValue);
 }

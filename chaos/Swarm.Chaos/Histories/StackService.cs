@@ -39,6 +39,15 @@ public sealed record StackService(string Name, int? Replicas, bool HasHealthChec
     /// <summary>The folders of <see cref="Data"/> that are directories of this machine, so that no fault of a disk reaches them.</summary>
     internal IReadOnlyList<string> BoundData { get; init; } = [];
 
+    /// <summary>Whether it runs a known database, queue or cache.</summary>
+    internal bool IsStore { get; init; }
+
+    /// <summary>The command of its health check, or nothing.</summary>
+    internal string HealthCheck { get; init; } = "";
+
+    /// <summary>Whether an update starts each new task before it stops the old one.</summary>
+    internal bool StartsFirst { get; init; }
+
     /// <summary>Whether its signal to stop is SIGKILL.</summary>
     internal bool StopsByKill { get; init; }
 

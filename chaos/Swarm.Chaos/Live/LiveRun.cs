@@ -119,7 +119,7 @@ public sealed class LiveRun(Scenario scenario, long seed, LiveOptions options, T
             Scenario = scenario.Name,
             Story = scenario.Story,
             Seed = seed,
-            Command = options.Repeat?.For(seed, scenario.Only)
+            Command = options.Repeat?.For(seed, scenario.Choice)
                 ?? RepeatCommand.Of(
                     options.Path,
                     seed,

@@ -22,6 +22,7 @@ public sealed record FaultRequest(string Kind, string Target, IReadOnlyDictionar
         "which",
         "failover",
         "outlast",
+        "timeouts",
         "stack",
         "if",
         "restart-callers",

@@ -25,9 +25,9 @@ public sealed class LabFault : IAsyncDisposable
     private readonly TaskCompletionSource<string> _began = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private LabFault(LabApi lab, FaultRequest request)
+    private LabFault(ClusterAccess cluster, FaultRequest request)
     {
-        (_cluster, _request) = (new ClusterAccess(lab, lab.Host.Time), request);
+        (_cluster, _request) = (cluster, request);
         Held = HoldAsync();
     }
 
@@ -63,7 +63,7 @@ public sealed class LabFault : IAsyncDisposable
 
     public static async Task<LabFault> StartAsync(LabApi lab, FaultRequest request)
     {
-        var fault = new LabFault(lab, request);
+        var fault = new LabFault(await ClusterAccess.OfSurveyAsync(lab, CancellationToken.None), request);
         await await Task.WhenAny(fault._began.Task, fault.Held);
         fault.Description = await fault._began.Task;
         return fault;

@@ -38,6 +38,9 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, Func<long> connect
     /// <summary>Is called when the tests have passed for the first time, before they are repeated.</summary>
     public Func<CancellationToken, Task> OnStarted { get; init; } = static _ => Task.CompletedTask;
 
+    /// <summary>Is told what a wait is for.</summary>
+    public Action<string> Say { get; init; } = static _ => { };
+
     /// <summary>The time of one run before the faults.</summary>
     public TimeSpan Duration { get; private set; }
 
@@ -105,7 +108,15 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, Func<long> connect
         } while (!stop.IsCompleted);
 
         var (property, summary) = ($"tests during {fault}", $"{runs - failures} of {runs} passed");
-        return first is not null && spec.CountsDuring ? Violated(property, summary, first) : Passed(property, summary, before);
+        if (first is not null && spec.CountsDuring)
+        {
+            return Violated(property, summary, first) with { Gist = $"the tests failed in {failures} of {runs} runs before the recovery" };
+        }
+
+        return Passed(property, summary, before) with
+        {
+            Excused = first is null ? [] : ["failed tests before a recovery (add --during)"],
+        };
     }
 
     /// <summary>Runs the tests after a recovery. If they fail, repeats them to find out whether that lasts.</summary>
@@ -127,6 +138,8 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, Func<long> connect
         var (passes, last) = (0, _lastDuring?.Began >= graceEnd ? _lastDuring : null);
         var output = last is null ? null : Quote(last, $"after {fault}");
 
+        var suspicions = new Suspicions(Say, graceEnd - start is { } grace && grace > limit ? grace : limit, time);
+
         // The tests have run while the recovery was being proven, and that time counts if they have passed.
         var passing = _lastDuring?.Ended > recovered ? _lastDuring.Ended : recovered ?? start;
         while (passes < (last is null ? 1 : Repeats) || time.GetUtcNow() - (last?.Ended ?? passing) < steady)
@@ -138,13 +151,11 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, Func<long> connect
                 output ??= Quote(failure, $"after {fault}");
                 if (failure.Began >= start + limit && failure.Began >= (graceEnd ?? start))
                 {
-                    var advice = spec.Grace is null && recovered is not null ? [SlowAdvice] : Array.Empty<string>();
-                    var length = failure.Ended - (recovered ?? start);
-                    return (
-                        Violated(property, $"keep failing for {length.TotalSeconds:0} s ({failure.Reason})", [.. advice, .. output]),
-                        false
-                    );
+                    var lasting = $"keep failing for {(failure.Ended - (recovered ?? start)).TotalSeconds:0} s ({failure.Reason})";
+                    return (Violated(property, lasting, output) with { Gist = $"the tests {lasting}" }, false);
                 }
+
+                suspicions.Report([("the tests", () => $"the tests still fail ({failure.Reason})")]);
             }
 
             await Task.Delay(Pause, time, cancellation);
@@ -158,7 +169,7 @@ internal sealed class TestRuns(TestSpec spec, RunCommand run, Func<long> connect
         var summary = $"failed for {(last.Ended - (recovered ?? start)).TotalSeconds:0.0} s, then passed";
         if (last.Began >= graceEnd)
         {
-            return (Violated(property, summary, output), true);
+            return (Violated(property, summary, output) with { Gist = $"the tests {summary}" }, true);
         }
 
         return (

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using System.Text;
 
@@ -8,6 +9,9 @@ internal sealed class HttpCall(Connect connect) : IDisposable
 {
     /// <summary>The most characters of an answer that are read.</summary>
     public const int MaxAnswer = 16 << 20;
+
+    /// <summary>The bytes of a server error's body that are kept.</summary>
+    private const int ErrorLength = 1024;
 
     private readonly HttpMessageInvoker _client = new(
         new SocketsHttpHandler
@@ -22,7 +26,7 @@ internal sealed class HttpCall(Connect connect) : IDisposable
 
     public static bool IsFailure(Exception e) => e is HttpRequestException or IOException or SocketException;
 
-    /// <param name="needsText">Whether the answer's body is returned. Otherwise, it may have any size.</param>
+    /// <param name="needsText">Whether the whole body is returned, and not only the start of a server's error.</param>
     public async Task<(int Status, string Text)> SendAsync(Uri address, HttpOptions options, bool needsText, CancellationToken cancellation)
     {
         using var request = new HttpRequestMessage(new HttpMethod(options.Method), address);
@@ -42,8 +46,11 @@ internal sealed class HttpCall(Connect connect) : IDisposable
         using var response = await _client.SendAsync(request, cancellation);
         if (!needsText)
         {
-            await response.Content.CopyToAsync(Stream.Null, cancellation);
-            return ((int)response.StatusCode, "");
+            await using var body = await response.Content.ReadAsStreamAsync(cancellation);
+            var start = new byte[response.StatusCode >= HttpStatusCode.InternalServerError ? ErrorLength : 0];
+            var length = await body.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, cancellation);
+            await body.CopyToAsync(Stream.Null, cancellation);
+            return ((int)response.StatusCode, Encoding.UTF8.GetString(start, 0, length));
         }
 
         await response.Content.LoadIntoBufferAsync(MaxAnswer, cancellation);

@@ -1,13 +1,16 @@
 using Swarm.Chaos.Yaml;
+using Swarm.Linux;
 
 namespace Swarm.Chaos.Probes;
 
 /// <summary>Sends an HTTP request, whose status and text are the answer.</summary>
 internal sealed class HttpQuestion(Connect connect, ProbeSpec spec) : IQuestion, IDisposable
 {
-    private const int FirstRedirect = 300;
+    private const int FirstRedirect = 300,
+        FirstServerError = 500,
+        ReasonLength = 120;
 
-    private readonly int _firstError = spec.AcceptsClientErrors ? 500 : 400;
+    private readonly int _firstError = spec.AcceptsClientErrors ? FirstServerError : 400;
     private readonly HttpCall _call = new(connect);
     private readonly UsualStatuses _usual = new();
 
@@ -28,7 +31,7 @@ internal sealed class HttpQuestion(Connect connect, ProbeSpec spec) : IQuestion,
                 return lack;
             }
 
-            return status < _firstError && spec.Lack(text) is null ? _usual.Judge(status) : $"status {status}";
+            return status < _firstError && spec.Lack(text) is null ? _usual.Judge(status) : $"status {status}{Reason(status, text)}";
         }
         catch (Exception e) when (HttpCall.IsFailure(e))
         {
@@ -41,6 +44,18 @@ internal sealed class HttpQuestion(Connect connect, ProbeSpec spec) : IQuestion,
     public void EndBaseline() => _usual.EndBaseline();
 
     public void Dispose() => _call.Dispose();
+
+    /// <summary>A server's error often names its cause, unless it is a page of HTML.</summary>
+    private static string Reason(int status, string body)
+    {
+        if (status < FirstServerError)
+        {
+            return "";
+        }
+
+        var start = UrlPasswords.Mask(body).Take(ReasonLength).Select(letter => char.IsControl(letter) ? ' ' : letter);
+        return string.Concat(start).Trim() is [not '<', ..] text ? $" {text}" : "";
+    }
 
     private static ProbeSpec Read(YamlMap map, string text)
     {

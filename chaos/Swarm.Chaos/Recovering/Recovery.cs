@@ -1,3 +1,5 @@
+using Swarm.Chaos.Histories;
+
 namespace Swarm.Chaos.Recovering;
 
 /// <summary>Takes the baseline of an application, and later waits for a period that is as good. Not thread-safe.</summary>
@@ -12,10 +14,16 @@ internal sealed class Recovery(
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>How long wrong statuses are followed after the limit, if they are too few for a verdict.</summary>
+    /// <summary>How long wrong statuses or calls are followed after the limit, if too little is known for a verdict.</summary>
     private static readonly TimeSpan MaxFollowing = TimeSpan.FromSeconds(30);
 
+    /// <summary>Most recoveries take less, and are then reported with their length.</summary>
+    private static readonly TimeSpan DecisionInterval = TimeSpan.FromSeconds(3);
+
     private IReadOnlyList<Witness> _witnesses = witnesses;
+
+    /// <summary>Returns the calls between the services so far.</summary>
+    public Func<CallHistory> Calls { get; init; } = static () => CallHistory.Empty;
 
     /// <summary>Returns when the baseline began.</summary>
     /// <exception cref="RunException">The application does not work steadily.</exception>
@@ -37,10 +45,14 @@ internal sealed class Recovery(
     }
 
     /// <param name="limit">The time within which the period must begin. It may end later.</param>
-    public async Task<Proof> ProveAsync(TimeSpan limit, CancellationToken cancellation)
+    public Task<Proof> ProveAsync(TimeSpan limit, CancellationToken cancellation) => ProveAsync(limit, new ProofOptions(), cancellation);
+
+    /// <inheritdoc cref="ProveAsync(TimeSpan, CancellationToken)"/>
+    public async Task<Proof> ProveAsync(TimeSpan limit, ProofOptions options, CancellationToken cancellation)
     {
         var since = time.GetUtcNow();
-        var deadline = since + limit;
+        var (deadline, nextDecision) = (since + limit, since + DecisionInterval);
+        var suspicions = new Suspicions(options.Say, limit, time);
         while (true)
         {
             var problems = await missing(cancellation);
@@ -49,25 +61,57 @@ internal sealed class Recovery(
                 since = time.GetUtcNow();
             }
 
-            var periods = _witnesses.Select(witness => witness.Period(since)).ToList();
+            var (periods, now) = (_witnesses.Select(witness => witness.Period(since)).ToList(), time.GetUtcNow());
             var from = since + periods.Select(period => period.From).DefaultIfEmpty().Max();
-            if (periods.TrueForAll(period => period.IsProven) && time.GetUtcNow() - from >= steady && problems.Count == 0)
+            var looksWell = periods.TrueForAll(period => period.IsProven) && now - from >= steady && problems.Count == 0;
+            var calls = Calls();
+            var silent = looksWell ? calls.Silent(from, now) : [];
+            var unreplaced = silent.FindAll(call => call.Successor is null && options.DemandsCalls);
+            if (looksWell && unreplaced.Count == 0)
             {
                 _witnesses = [.. _witnesses.Select(witness => witness.UsedTo(from))];
-                return new Proof(from, []) { Periods = periods };
+                return new Proof(from, []) { Periods = periods, Silent = silent.FindAll(call => call.Due < now) };
             }
 
+            // A program whose task has just begun to run may still be starting.
+            var half = deadline - (limit / 2);
+            var failing = _witnesses.Zip(periods).Where(seen => seen.Second is { IsProven: false, Break: not null }).ToList();
             if (from > deadline)
             {
-                // A program whose task has just begun to run may still be starting.
-                var half = deadline - (limit / 2);
-                var failing = _witnesses.Where((_, i) => periods[i] is { IsProven: false, Break: not null }).ToList();
-                var proof = new Proof(null, problems.Count > 0 ? problems : Failing(since, periods));
-                return proof with { IsCertain = since < half && await RespondWronglyAsync(failing, half, cancellation) };
+                var proof = new Proof(null, problems.Count > 0 ? problems : Failing(since, periods)) { Since = since };
+                var isWrong = since < half && await RespondWronglyAsync(failing.ConvertAll(seen => seen.First), half, cancellation);
+                return proof with { IsCertain = isWrong };
+            }
+
+            // Only a look shows that a call is missing. The wait for one is limited.
+            var looked = calls.Until < now && now < deadline + MaxFollowing ? calls.Until : now;
+            if (looksWell && unreplaced.TrueForAll(call => looked > deadline + call.Usual.Gap))
+            {
+                return new Proof(from, []) { Unreturned = unreplaced };
+            }
+
+            suspicions.Report([
+                .. problems.Take(1).Select(problem => Suspicion("the tasks", () => problem)),
+                .. failing
+                    .Where(_ => problems.Count == 0)
+                    .Select(seen => Suspicion(seen.First.Name, () => seen.First.Describe(since, seen.Second))),
+                .. unreplaced
+                    .Where(call => looked > from + (call.Usual.Gap * 2))
+                    .Select(call => Suspicion($"{call.Call}", () => options.Describe(call))),
+            ]);
+            if (now >= nextDecision)
+            {
+                nextDecision = now + DecisionInterval;
+                if (await options.IsDecidedAsync(cancellation))
+                {
+                    return new Proof(null, []) { Since = since, IsAbandoned = true };
+                }
             }
 
             await Task.Delay(PollInterval, time, cancellation);
         }
+
+        static (string, Func<string>) Suspicion(string subject, Func<string> text) => (subject, text);
     }
 
     /// <summary>A busy machine sends fewer requests. This waits for enough of them, as long as each gets a wrong status.</summary>
@@ -98,13 +142,4 @@ internal sealed class Recovery(
                 .Select(seen => seen.witness.Describe(since, seen.period)),
         ];
     }
-}
-
-/// <param name="From">When the application began to work again, or <c>null</c> if it did not.</param>
-internal sealed record Proof(DateTimeOffset? From, IReadOnlyList<string> Problems)
-{
-    public IReadOnlyList<SteadyPeriod> Periods { get; init; } = [];
-
-    /// <summary>Indicates steady wrong responses, which a busy machine does not excuse.</summary>
-    public bool IsCertain { get; init; }
 }

@@ -79,10 +79,10 @@ public static class HtmlReport
 
     private static void Lead(StringBuilder page, RunReport report)
     {
-        if (Headline.Of(report) is { } first)
+        if (report.Headline is { } first)
         {
             page.Append($"<p class=\"word {first.Verdict}\">{Text(first.Title)}</p>\n");
-            page.AppendJoin("", first.Lines.Select(line => $"<p>{Text(line)}</p>\n"));
+            page.Append("<pre>").AppendJoin('\n', first.Body.Select(Text)).Append("</pre>\n");
             return;
         }
 
@@ -119,7 +119,7 @@ public static class HtmlReport
         {
             page.Append($"<tr><td class=\"word {cycle.Verdict}\">{TextReport.Word(cycle.Verdict)}</td>")
                 .Append($"<td>{cycle.Numbers}. {Text(cycle.Name)}</td><td>{Text(cycle.Outcome)}")
-                .Append(cycle.Repeat is { } command ? $"<pre>{Text(command)}</pre>" : "")
+                .Append(cycle.Command is { } command ? $"<pre>{Text(command)}</pre>" : "")
                 .Append("</td></tr>\n");
         }
 

@@ -51,6 +51,8 @@ public static class JUnitReport
             xml.WriteEndElement();
         }
 
+        string?[] notes = [report.Headline?.Title, .. report.Headline?.Body ?? [], report.Gaps];
+        xml.WriteElementString("system-out", ReportText.Printable(string.Join('\n', notes.OfType<string>())));
         xml.WriteEndElement();
     }
 

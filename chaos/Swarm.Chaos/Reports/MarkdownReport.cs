@@ -9,10 +9,10 @@ public static class MarkdownReport
     public static void Write(RunReport report, TextWriter output)
     {
         output.WriteLine($"### {MarkdownText.Plain(report.Scenario)}, seed {report.Seed}: {TextReport.Word(report.Verdict)}\n");
-        if (Headline.Of(report) is { } first)
+        if (report.Headline is { } first)
         {
             output.WriteLine($"**{MarkdownText.Plain(first.Title)}**\n");
-            output.WriteLine(string.Concat(first.Lines.Select(line => $"- {MarkdownText.Plain(line)}\n")));
+            output.WriteLine(string.Concat(first.Body.Select(line => $"- {MarkdownText.Plain(line)}\n")));
         }
 
         output.WriteLine($"{MarkdownText.Plain(report.Story)}\n");

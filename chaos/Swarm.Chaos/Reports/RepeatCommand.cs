@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Swarm.Chaos.Scenarios;
 
 namespace Swarm.Chaos.Reports;
 
@@ -14,17 +15,15 @@ public sealed record RepeatCommand(IReadOnlyList<string> Before, IReadOnlyList<s
     /// <summary>The number of runs that the user has chosen, or <c>null</c>.</summary>
     public int? Repeats { get; init; }
 
-    public static string Of(string path, long seed, IEnumerable<string> flags) => OfRun(path, flags).For(seed, null);
+    public static string Of(string path, long seed, IEnumerable<string> flags) => OfRun(path, flags).For(seed, FaultChoice.All);
 
     public static RepeatCommand OfRun(string path, IEnumerable<string> flags) =>
         new(["run", path.StartsWith('-') ? "./" + path : path], [.. flags]);
 
-    /// <param name="only">The number of the only fault, or <c>null</c> for all.</param>
-    public string For(long seed, int? only)
+    public string For(long seed, FaultChoice choice)
     {
-        string[] choice = only is null ? [] : ["--only", $"{only}"];
-        string[] repeats = only is null && Repeats is null ? [] : ["--repeats", $"{Repeats ?? RepeatsOfOneFault}"];
-        string[] words = [.. Before, "--seed", seed.ToString(CultureInfo.InvariantCulture), .. choice, .. repeats, .. After];
+        string[] repeats = choice.Only.Count == 0 && Repeats is null ? [] : ["--repeats", $"{Repeats ?? RepeatsOfOneFault}"];
+        string[] words = [.. Before, "--seed", seed.ToString(CultureInfo.InvariantCulture), .. choice.Flags, .. repeats, .. After];
         return "swarm chaos " + string.Join(' ', words.Select(Quoted));
     }
 

@@ -16,6 +16,37 @@ public static class ReportFiles
 
     public static string Folder(string root, string scenario, long seed) => Path.Combine(root, $"{scenario}-{seed}");
 
+    /// <summary>Reads the reports of shards in a folder and below it, except in hidden ones, where a run puts a report aside.</summary>
+    /// <exception cref="RunException">The folder or a report cannot be read.</exception>
+    public static IReadOnlyList<RunReport> ReadShards(string folder)
+    {
+        var path = folder;
+        try
+        {
+            var reports = new List<RunReport?>();
+            foreach (
+                var file in Directory.GetFiles(
+                    folder,
+                    Data,
+                    new EnumerationOptions { RecurseSubdirectories = true, IgnoreInaccessible = false }
+                )
+            )
+            {
+                path = file;
+                using var stream = File.OpenRead(file);
+                using var document = JsonDocument.Parse(stream);
+                var isShard = document.RootElement.ValueKind == JsonValueKind.Object && document.RootElement.TryGetProperty("part", out _);
+                reports.Add(isShard ? document.Deserialize(ReportJson.Default.RunReport) : null);
+            }
+
+            return [.. reports.OfType<RunReport>()];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
+        {
+            throw new RunException($"cannot read {path}: {e.Message}", e);
+        }
+    }
+
     public static string Json(RunReport report) => JsonSerializer.Serialize(report, ReportJson.Default.RunReport);
 
     public static void Write(string folder, RunReport report)

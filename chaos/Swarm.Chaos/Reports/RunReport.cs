@@ -31,6 +31,15 @@ public sealed record RunReport
     /// <summary>The services, data and faults about which the run says nothing, with the reason.</summary>
     public IReadOnlyList<string> Untested { get; init; } = [];
 
+    /// <summary>The failures that did not count against the verdict.</summary>
+    public IReadOnlyList<string> Excused { get; init; } = [];
+
+    /// <summary>The finding that has decided the verdict on an application, or <c>null</c>.</summary>
+    public Headline? Headline { get; init; }
+
+    /// <summary><c>null</c> unless this is the report of a shard.</summary>
+    public ShardPart? Part { get; init; }
+
     /// <summary>The judgement after each fault of an application.</summary>
     public IReadOnlyList<CycleResult> Cycles { get; init; } = [];
 
@@ -57,12 +66,16 @@ public sealed record RunReport
     /// <summary>The worst verdict of all findings.</summary>
     public Verdict Verdict => Findings.Max(f => f.Verdict);
 
-    /// <summary>What the verdict does not cover, such as "not tested: nginx (no fault hit it)". <c>null</c> for nothing.</summary>
+    /// <summary>What the run has left out or excused, such as "not tested: nginx (no fault hit it)". <c>null</c> for nothing.</summary>
     [JsonIgnore]
-    public string? Gaps => Untested.Count == 0 ? null : "not tested: " + string.Join(", ", Untested);
+    public string? Gaps =>
+        string.Join("; ", Listed("not tested", Untested).Concat(Listed("excused", Excused))) is [_, ..] text ? text : null;
+
+    /// <summary>The first cycle to which a finding with the run's verdict belongs.</summary>
+    internal CycleResult? FirstDamaged => Cycles.FirstOrDefault(cycle => cycle.Verdict == Verdict && cycle.Damage is not null);
 
     /// <summary>The commands that repeat the faults with a finding, and last the one that repeats the run.</summary>
-    internal IEnumerable<string> Repeats => Cycles.Select(cycle => cycle.Repeat).OfType<string>().Union([Command]);
+    internal IEnumerable<string> Repeats => Cycles.Select(cycle => cycle.Command).OfType<string>().Union([Command]);
 
     /// <summary>Returns the report of a run that has no verdict.</summary>
     /// <param name="path">The scenario's file.</param>
@@ -94,10 +107,11 @@ public sealed record RunReport
     {
         var forgotten =
             from cycle in Cycles
-            where cycle.Cause is { } cause && !Findings.Any(one => one.Property == cause.Property && one.Verdict >= cause.Verdict)
-            select cycle.Cause! with
+            let cause = cycle.Damage?.Cause
+            where cause is not null && !Findings.Any(one => one.Property == cause.Property && one.Verdict >= cause.Verdict)
+            select cause with
             {
-                Summary = $"after fault {cycle.Numbers}: {cycle.Cause!.Summary}",
+                Summary = $"after fault {cycle.Numbers}: {cause.Summary}",
             };
         return this with { Findings = [.. Findings, .. forgotten] };
     }
@@ -108,4 +122,7 @@ public sealed record RunReport
             Writes = CallFigures.Of(Operations.Where(operation => operation.IsWrite)),
             Reads = CallFigures.Of(Operations.Where(operation => !operation.IsWrite)),
         };
+
+    private static string[] Listed(string heading, IReadOnlyList<string> items) =>
+        items.Count == 0 ? [] : [$"{heading}: {string.Join(", ", items)}"];
 }

@@ -8,17 +8,18 @@ public static class TextReport
     public static void Write(RunReport report, TextWriter output)
     {
         output.WriteLine();
-        if (Headline.Of(report) is { } first)
+        if (report.Headline is { } first)
         {
-            output.WriteLine($"  {Word(first.Verdict), -9} {string.Join("\n              ", first.Lines.Prepend(first.Title))}\n");
+            var lines = first.Body.Prepend(first.Title).Select(ReportText.Printable);
+            output.WriteLine($"  {Word(first.Verdict), -9} {string.Join("\n              ", lines)}\n");
         }
 
         foreach (var finding in report.Findings)
         {
-            output.WriteLine($"  {Word(finding.Verdict), -9} {finding.Property}: {finding.Summary}");
+            output.WriteLine($"  {Word(finding.Verdict), -9} {ReportText.Printable($"{finding.Property}: {finding.Summary}")}");
             foreach (var detail in finding.Details)
             {
-                output.WriteLine($"              {detail}");
+                output.WriteLine($"              {ReportText.Printable(detail)}");
             }
         }
 

@@ -11,12 +11,15 @@ namespace Swarm.Chaos.Running;
 internal sealed class CycleJudge(Scenario scenario, StackTest stack, Injector injector, StackJudge judge, HistoryRecorder history)
 {
     private const string Property = "everything that should run does run";
-    private const int QuotedTasks = 3;
 
     private readonly List<CycleResult> _results = [];
     private readonly List<Finding> _findings = [];
+    private readonly List<string> _excused = [];
 
     public IReadOnlyList<CycleResult> Results => _results;
+
+    /// <summary>The calls that did not have to return, and the tests that could fail.</summary>
+    public IEnumerable<string> Excused => _excused.Distinct();
 
     /// <summary>Whether the application did not recover in its time, which is then not given again.</summary>
     public bool IsUnrecovered { get; private set; }
@@ -43,6 +46,10 @@ internal sealed class CycleJudge(Scenario scenario, StackTest stack, Injector in
     public async Task JudgeBaselineAsync(CancellationToken cancellation) =>
         Announce((await judge.NewsAsync(scenario.Converge, cancellation)).FindAll(finding => finding.Verdict == Verdict.Violated));
 
+    /// <summary>Whether a violation that ends the run is certain, whatever becomes of the recovery.</summary>
+    public async Task<bool> IsDecidedAsync(CancellationToken cancellation) =>
+        scenario.FailsFast && await judge.IsViolatedAsync(cancellation);
+
     /// <param name="catchUp">The time in which a store may catch up. <c>null</c> if there is no time to ask it.</param>
     public async Task JudgeAsync(Cycle cycle, Proof proof, TimeSpan? catchUp, CancellationToken cancellation)
     {
@@ -50,12 +57,11 @@ internal sealed class CycleJudge(Scenario scenario, StackTest stack, Injector in
         var end = faults.Select(fault => fault.End).DefaultIfEmpty(history.Now - scenario.Converge).Max();
         var start = faults.Select(fault => fault.Start).Append(end).Min();
         var recovered = proof.From - history.StartedAt;
+        var noticed = recovered is null ? proof.Since - history.StartedAt + scenario.Steady : history.Now;
         var known = _findings.Count;
         foreach (var fault in faults.Where(fault => fault.Failure is not null))
         {
-            _findings.Add(
-                judge.Stalls.Weigh(Finding.Violated($"the {fault.Kind} completes", fault.Failure!, LastLines(start)), start, end)
-            );
+            _findings.Add(judge.Stalls.Weigh(Finding.Violated($"the {fault.Kind} completes", fault.Failure!), start, end));
         }
 
         IsUnrecovered = recovered is null;
@@ -64,8 +70,9 @@ internal sealed class CycleJudge(Scenario scenario, StackTest stack, Injector in
             // A timeline may leave more time than `converge`, but a fault excuses nothing after that.
             var deadline = end + cycle.Limit(scenario);
             injector.RecordRecovery(recovered < deadline || scenario.HasCycles ? recovered.Value : deadline);
+            _excused.AddRange(proof.Silent.Select(SilentCalls.Excuse));
         }
-        else if (_findings.Count == known)
+        else if (_findings.Count == known && !proof.IsAbandoned)
         {
             _findings.Add(await UnrecoveredAsync(cycle, proof, start, end, cancellation));
         }
@@ -82,23 +89,67 @@ internal sealed class CycleJudge(Scenario scenario, StackTest stack, Injector in
             news.Insert(0, _findings[^1]);
         }
 
+        if (proof.Unreturned.Count > 0)
+        {
+            (IsUnrecovered, recovered) = (true, null);
+            _findings.Add(SilentCalls.Judge(proof.Unreturned, injector.Events, history.StartedAt, cycle.Limit(scenario)));
+            news.Insert(0, _findings[^1]);
+        }
+
+        var judged = history.Now;
         if (faults.Length > 0)
         {
-            var verdict = news.Select(finding => finding.Verdict).DefaultIfEmpty().Max();
             _results.Add(
-                new CycleResult([.. faults.Select(fault => fault.Number)], cycle.Name, recovered - end, verdict)
+                new CycleResult([.. faults.Select(fault => fault.Number)], cycle.Name, recovered - end, Verdict.Held)
                 {
                     Tests = tests,
                     Outage = LongestOutage(start),
-                    Cause = news.Find(finding => finding.Verdict == verdict && verdict != Verdict.Held),
+                    Period = (start, judged),
+                    Remark = proof.IsAbandoned ? "the run did not wait for it, because the violation was certain" : null,
                 }
             );
-            injector.Say($"{cycle.Title}: {_results[^1].Outcome}: {TextReport.Word(verdict)}");
+        }
+
+        if (news.Where(finding => finding.Verdict != Verdict.Held).MaxBy(finding => finding.Verdict) is { } cause)
+        {
+            Blame(new Damage(cause, noticed < judged ? noticed : judged, judged), hasOwnFault: faults.Length > 0);
+        }
+
+        if (faults.Length > 0)
+        {
+            injector.Say($"{cycle.Title}: {_results[^1].Outcome}: {TextReport.Word(_results[^1].Verdict)}");
         }
 
         IsFinal |= IsUnrecovered || Array.Exists(faults, fault => fault.IsUnended);
         Announce(news);
     }
+
+    /// <summary>Gives damage to the cycle of the fault that began it. A doubt without a beginning stays where it arose.</summary>
+    private void Blame(Damage damage, bool hasOwnFault)
+    {
+        var (verdict, own) = (damage.Cause.Verdict, hasOwnFault ? _results.Count - 1 : -1);
+        var isDamage = verdict == Verdict.Violated || damage.Cause.Began is not null;
+        var index = isDamage && CycleOf(damage.Cause.Began) is >= 0 and var found ? found : own;
+        if (index < 0)
+        {
+            return;
+        }
+
+        if (index != own && hasOwnFault)
+        {
+            _results[own] = _results[own].Overshadowed(_results[index]);
+        }
+
+        if (_results[index].Verdict < verdict)
+        {
+            var remark = index == own ? _results[index].Remark : "its damage showed later";
+            _results[index] = _results[index] with { Verdict = verdict, Damage = damage, Remark = remark };
+        }
+    }
+
+    /// <summary>Returns the position of the result that has the culprit, or -1.</summary>
+    private int CycleOf(TimeSpan? began) =>
+        Culprit.Of(injector.Events, began ?? history.Now) is { } fault ? _results.FindLastIndex(result => result.Has(fault)) : -1;
 
     private void Announce(List<Finding> news)
     {
@@ -136,14 +187,21 @@ internal sealed class CycleJudge(Scenario scenario, StackTest stack, Injector in
     private async Task<Finding> UnrecoveredAsync(Cycle cycle, Proof proof, TimeSpan start, TimeSpan end, CancellationToken cancellation)
     {
         var ofCluster = await new Convergence(stack.Shell.Cluster, history).FindProblemsAsync(cancellation);
-        if (ofCluster.Count > 0 || !proof.Problems.Except(stack.Strays()).Any())
+        var hasOnlyStrays = !proof.Problems.Except(stack.Strays()).Any();
+        if (ofCluster.Count > 0 || hasOnlyStrays)
         {
             judge.RecordBrokenLab(start, ofCluster.Concat(proof.Problems).First());
         }
 
-        var summary = $"no recovery within {cycle.Limit(scenario).TotalSeconds:0} s after {cycle.Title}";
+        var limit = cycle.Limit(scenario);
         var excuses = proof.IsCertain ? judge.LabFailures : judge.Stalls;
-        return excuses.Weigh(Finding.Violated(Property, summary, [.. proof.Problems, .. LastLines(end)]), end, history.Now);
+        var summary = $"no recovery within {limit.TotalSeconds:0} s";
+        var title = CycleOf(began: null) is >= 0 and var earlier ? _results[earlier].Title : cycle.Title;
+        var finding = Finding.Violated(Property, $"{summary} after {title}", proof.Problems) with
+        {
+            Gist = string.Join(", and ", proof.Problems.Take(1).Append(summary)),
+        };
+        return excuses.Weigh(finding, end, history.Now);
     }
 
     /// <summary>Returns how a team's tests did, or <c>null</c> if there are none.</summary>
@@ -163,6 +221,12 @@ internal sealed class CycleJudge(Scenario scenario, StackTest stack, Injector in
             _findings.Add(judge.Stalls.Weigh(during, start, recovered));
         }
 
+        _excused.AddRange(during.Excused);
+        if (proof.IsAbandoned)
+        {
+            return $"during: {during.Summary}";
+        }
+
         // A failure after the grace is a violation. Whether it lasts matters only if another fault may follow.
         var isLast = IsUnrecovered || (scenario.FailsFast && spec.Grace is not null);
         var limit = isLast ? TimeSpan.Zero : spec.Patience ?? scenario.Converge;
@@ -174,14 +238,4 @@ internal sealed class CycleJudge(Scenario scenario, StackTest stack, Injector in
         IsUnrecovered |= !passes;
         return $"during: {during.Summary}; after: {after.Summary}";
     }
-
-    /// <summary>Quotes the containers that have logged last, because they often name the cause.</summary>
-    private IEnumerable<string> LastLines(TimeSpan since) =>
-        stack
-            .Journal.Known(history.StartedAt)
-            .Where(run => run.Log is [.., var last] && last.At > since)
-            .OrderByDescending(run => run.Log[^1].At)
-            .DistinctBy(run => run.Service)
-            .Take(QuotedTasks)
-            .Select(run => $"{run.Name} logged: {run.Log[^1].Text}");
 }

@@ -1,3 +1,4 @@
+using Swarm.Chaos.Checkers;
 using Swarm.Chaos.Faults;
 using Swarm.Chaos.Histories;
 using Swarm.Chaos.OwnTests;
@@ -21,11 +22,7 @@ internal sealed class FaultCycles(
 )
 {
     private readonly List<int> _needless = [];
-    private readonly List<int> _dependent = [];
     private Cycle _open = new();
-
-    /// <summary>The numbers of the faults that would be different alone, because earlier ones have shown more of their callers.</summary>
-    public IReadOnlyList<int> Dependent => _dependent;
 
     /// <summary>The numbers of the faults that were left out, because their calls do not exist.</summary>
     public IReadOnlyList<int> Needless => _needless;
@@ -66,8 +63,22 @@ internal sealed class FaultCycles(
         }
     }
 
-    /// <summary>Ends the run with a recovery.</summary>
-    public Task FinishAsync(CancellationToken cancellation) => judge.IsFinal ? Task.CompletedTask : CloseAsync(cancellation);
+    /// <summary>Ends the run with a recovery, and with another one after the watch for late damage.</summary>
+    public async Task FinishAsync(CancellationToken cancellation)
+    {
+        if (!judge.IsFinal)
+        {
+            await CloseAsync(cancellation);
+        }
+
+        if (!judge.IsFinal && scenario.Choice.Watch is { Ticks: > 0 } watch)
+        {
+            injector.Say($"watching for {watch.TotalSeconds:0} s");
+            _open.Tests = stack.Tests?.DuringAsync("the watch", _open.Closed.Task, cancellation);
+            await injector.DelayUntilAsync(history.Now + watch, cancellation);
+            await CloseAsync(cancellation);
+        }
+    }
 
     private bool MustWait(PlannedFault next)
     {
@@ -83,17 +94,12 @@ internal sealed class FaultCycles(
         }
 
         // A fault that is repeated alone lacks the earlier ones, in which the run may have seen its call.
-        var (alone, calls) = (planned.Spec with { IfCalled = false }, stack.Calls.Graph);
-        if ((scenario.Only is null ? planned.Spec : alone).FittedTo(calls) is not { } spec)
+        var asked = scenario.Choice.Only.Count == 0 ? planned.Spec : planned.Spec with { IfCalled = false };
+        if (asked.FittedTo(stack.Calls.Graph) is not { } spec)
         {
             injector.Say($"left out fault {planned.Number} ({planned.Name}): no such call was seen");
             _needless.Add(planned.Number);
             return;
-        }
-
-        if (spec.RestartsCallers != alone.FittedTo(calls.OfBaseline())!.RestartsCallers)
-        {
-            _dependent.Add(planned.Number);
         }
 
         // A shorter fault could be over before the tests have started.
@@ -130,7 +136,7 @@ internal sealed class FaultCycles(
         try
         {
             var faults = await _open.EndedAsync().WaitAsync(both.Token);
-            if (faults.Length > 0 && await recovery.ProveAsync(left, both.Token) is { From: not null } proof)
+            if (faults.Length > 0 && await recovery.ProveAsync(left, Options(), both.Token) is { From: not null } proof)
             {
                 await JudgeAsync(proof, catchUp: null, cancellation);
             }
@@ -154,10 +160,24 @@ internal sealed class FaultCycles(
             await tests;
         }
 
-        var proof = await recovery.ProveAsync(limit, cancellation);
+        var proof = await recovery.ProveAsync(
+            limit,
+            Options() with
+            {
+                Say = injector.Say,
+                IsDecidedAsync = judge.IsDecidedAsync,
+            },
+            cancellation
+        );
         await JudgeAsync(proof, proof.From is null ? TimeSpan.Zero : _open.Limit(scenario), cancellation);
-        await stack.Calls.LookAsync(cancellation);
     }
+
+    private ProofOptions Options() =>
+        new()
+        {
+            DemandsCalls = !_open.Planned.Any(fault => fault.Spec is { Kind: UpdateFault.Name, Version: not null }),
+            Describe = silent => SilentCalls.Describe(silent, injector.Events, history.StartedAt),
+        };
 
     private async Task JudgeAsync(Proof proof, TimeSpan? catchUp, CancellationToken cancellation)
     {

@@ -123,7 +123,7 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
                     }
 
                     // An application gets the whole fault, however long it took to begin.
-                    await DelayUntilAsync((stack is null ? started : history.Now) + planned.For, cancellation);
+                    gaps.AddRange(await LastAsync(planned, injection, stack is null ? started : history.Now, cancellation));
                     if (planned.Spec.Outlasts is not null)
                     {
                         var slow = await HealthWatch.WaitAsync(stack!, Target.Names(planned.Spec.Outlasts), began, cancellation);
@@ -155,7 +155,7 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
             }
 
             var happened = FaultReach.Add(Event(planned, injection, started, injection.Problem), context, injection);
-            return happened with { Undoing = (history.Now - due) ?? TimeSpan.Zero, Gaps = gaps };
+            return happened with { Undoing = (history.Now - due) ?? TimeSpan.Zero, Gaps = gaps, Restarted = planned.Spec.RestartsCallers };
         }
         catch (Exception e) when (e is LabException or IOException or TimeoutException || ClusterAccess.IsNoAnswer(e))
         {
@@ -175,6 +175,26 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
         }
     }
 
+    /// <summary>Waits for the fault's own time. Returns the timeouts that a pause of containers has not outlasted.</summary>
+    private async Task<IEnumerable<string>> LastAsync(
+        PlannedFault planned,
+        Injection injection,
+        TimeSpan from,
+        CancellationToken cancellation
+    )
+    {
+        if (stack is null || FaultCatalog.Of(planned.Spec) is not TaskPauseFault)
+        {
+            await DelayUntilAsync(from + planned.For, cancellation);
+            return [];
+        }
+
+        var watch = new TimeoutWatch(stack, injection.Tasks);
+        var patient = await watch.WaitAsync(planned.For, planned.Spec.Timeouts ?? TimeSpan.Zero, cancellation);
+        var reason = $"it closed no connection in {(history.Now - from).TotalSeconds:0} s";
+        return patient.Select(caller => $"the timeouts of {caller} in fault {planned.Number} ({reason})");
+    }
+
     /// <summary>Kills services, and waits until each has started again. Returns those that have not.</summary>
     private async Task<IReadOnlyList<string>> RestartAsync(string services, PlannedFault during, CancellationToken cancellation)
     {
@@ -187,7 +207,7 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
             For = default,
         };
         var starts = await StartWatch.BeginAsync(stack!.Watch, cluster.Time, cancellation);
-        await InjectAsync(during with { Spec = kill, For = TimeSpan.Zero }, FaultCatalog.Of(kill), cancellation);
+        await InjectAsync(during with { Spec = kill, For = TimeSpan.Zero, IsRestart = true }, FaultCatalog.Of(kill), cancellation);
         return await starts.WaitAsync(Target.Names(services), scenario.Converge, cancellation);
     }
 
@@ -199,5 +219,6 @@ internal sealed class Injector(Scenario scenario, ClusterAccess cluster, History
         new(planned.Number, planned.Spec.Kind, injection.What, started, history.Now, injection.Skipped, error, injection.OutOfTouch)
         {
             IsOptional = stack is null && planned.Spec.At is null,
+            IsRestart = planned.IsRestart,
         };
 }

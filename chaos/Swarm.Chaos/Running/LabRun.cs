@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Swarm.Chaos.Access;
 using Swarm.Chaos.Checkers;
 using Swarm.Chaos.Histories;
@@ -63,9 +65,10 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
         await Task.Delay(stack.Stores.Select(store => store.Spec.Model.FirstRound).DefaultIfEmpty().Max(), cluster.Time, cancellation);
         var recovery = stack.NewRecovery(scenario.Steady);
         var baseline = await recovery.TakeBaselineAsync(scenario.Stack!.Start, cancellation);
-        await stack.Calls.EndBaselineAsync(cancellation);
+        await stack.Calls.EndBaselineAsync(baseline, cancellation);
 
         var history = ClusterTest.Clock(scenario, cluster.Time);
+        var usual = stack.Journal.Known(history.StartedAt).SelectMany(run => run.Log).ToList();
         var machine = new MachineWatch(history, () => stack.Journal.Alive, cluster.Time);
         await using var measuring = new BackgroundWork(machine.RunAsync, cancellation);
         var injector = new Injector(scenario, cluster, history, stack, options.Say);
@@ -73,6 +76,7 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
         var judge = new StackJudge(stack, history, injector, machine, baseline);
         var verdicts = new CycleJudge(scenario, stack, injector, judge, history);
         var cycles = new FaultCycles(scenario, stack, recovery, injector, verdicts, history);
+        judge.MissingRequests().ToList().ForEach(gap => options.Say($"will not be tested: {gap}"));
         TimeSpan? end = null;
         try
         {
@@ -83,7 +87,8 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
             await clients.StopAsync();
             var invariants = await judge.FinishAsync(verdicts.IsUnrecovered ? TimeSpan.Zero : scenario.Converge, cancellation);
             await test.JudgeAsync(injector.Events, cancellation);
-            Finding[] ofFaults = verdicts is { IsFinal: true, Results: [] } ? [] : [FaultsHappened.Check(injector.Events, hasStack: true)];
+            var happened = FaultsHappened.Check(injector.Events, hasStack: true, isShard: scenario.Choice.Shard is not null);
+            Finding[] ofFaults = verdicts is { IsFinal: true, Results: [] } ? [] : [happened];
             return Complete([.. invariants, .. OfCluster(test), .. ofFaults]);
         }
         catch (Exception) when (cancellation.IsCancellationRequested && options.Interrupted is { } keep)
@@ -92,23 +97,66 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
             throw;
         }
 
-        string? Alone(CycleResult cycle) => cycle.Faults is [var only] && !cycles.Dependent.Contains(only) ? Command(only) : null;
-
         RunReport Complete(IEnumerable<Finding> more)
         {
             var left = plan.ExceptBy(injector.Events.Select(fault => fault.Number).Concat(cycles.Needless), fault => fault.Number).Count();
+            var part = Part(injector);
             var report = Report(history, injector, test, [.. verdicts.Findings(), .. more]) with
             {
-                Cycles = [.. verdicts.Results.Select(cycle => cycle with { Command = Alone(cycle) })],
-                Untested = [.. FaultsLeftOut(left)],
+                Cycles = [.. verdicts.Results],
+                Untested = [.. FaultsLeftOut(left, cycles.Needless, part)],
+                Excused = [.. verdicts.Excused],
+                Part = part,
             };
             report = judge.AddTo(report, end ?? history.Now, isPartial: left > 0 || end is null).WithFigures();
 
             // A timeline leaves no time to read the stores, so the verdicts of its cycles are provisional.
             report = scenario.HasCycles ? report.WithWorstCycles() : report;
             var isUnproven = left > 0 && report.Verdict == Verdict.Held;
-            return isUnproven ? report with { Findings = [.. report.Findings, RunReport.Stopped] } : report;
+            report = WithRepeat(isUnproven ? report with { Findings = [.. report.Findings, RunReport.Stopped] } : report);
+            var requests = stack.Stores.ToDictionary(store => store.Spec.Name, store => store.Spec.Writer);
+            return report with { Headline = Headline.Of(report, new Background(stack.Calls.History, usual, requests)) };
         }
+    }
+
+    /// <summary>The faults up to the first damage have caused it in a new lab: that of this run.</summary>
+    private RunReport WithRepeat(RunReport report)
+    {
+        if (!scenario.HasCycles || report.FirstDamaged is not { } first)
+        {
+            return report;
+        }
+
+        var command = Command(scenario.Choice with { Only = RepeatCheck.Happened(report, first.Damage!), Shard = null });
+        return report with
+        {
+            Cycles = [.. report.Cycles.Select(cycle => ReferenceEquals(cycle, first) ? cycle with { Command = command } : cycle)],
+        };
+    }
+
+    private ShardPart? Part(Injector injector)
+    {
+        if (scenario.Choice.Shard is not { } shard)
+        {
+            return null;
+        }
+
+        var (whole, stack) = (scenario.Choice with { Shard = null }, scenario.Stack!);
+        string[] lines =
+        [
+            .. FaultPlan.Draw(scenario with { Choice = whole }, seed).Select(fault => $"{fault}"),
+            .. stack.Probes.Select(probe => probe.Name),
+            .. stack.Stores.Select(store => store.Name),
+            .. stack.Content.Services.Select(service => service.Spec.TaskTemplate!.ContainerSpec!.Image!),
+            .. stack.Content.Configs.Select(config => Convert.ToBase64String(config.Content ?? [])),
+            .. stack.MayExit,
+            $"{stack.Tests?.Command} {scenario.Converge} {scenario.Steady}",
+        ];
+        return new ShardPart(shard, Command(whole))
+        {
+            Plan = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines)))),
+            HasHit = FaultsHappened.Check(injector.Events, hasStack: true).Verdict == Verdict.Held,
+        };
     }
 
     /// <summary>Verdicts on the cluster would be read as the application's. Unless they were asked for, they only cast doubt.</summary>
@@ -123,23 +171,33 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
         return findings.Where(finding => finding.Verdict != Verdict.Held).Select(finding => finding with { Verdict = Verdict.Unknown });
     }
 
-    private IEnumerable<string> FaultsLeftOut(int unreached)
+    private IEnumerable<string> FaultsLeftOut(int unreached, IReadOnlyList<int> needless, ShardPart? part)
     {
         if (unreached > 0)
         {
             yield return $"the last {unreached} of {plan.Count} faults (the run stopped)";
         }
 
-        if (scenario.Only is { } only && FaultPlan.Draw(scenario with { Only = null }, seed).Count > 1)
+        if (needless.Count > 0)
         {
-            yield return $"all faults but {only} (--only)";
+            yield return $"fault {string.Join(", ", needless)} (no such call was seen)";
+        }
+
+        if (scenario.Choice.Only is [_, ..] only && FaultPlan.Draw(scenario with { Choice = FaultChoice.All }, seed).Count > only.Count)
+        {
+            yield return $"all faults but {string.Join(", ", only)} (--only)";
+        }
+
+        if (part is { Shard.Count: > 1 })
+        {
+            yield return part.Others;
         }
     }
 
-    private string Command(int? only)
+    private string Command(FaultChoice choice)
     {
         string?[] flags = [options.Offline ? "--offline" : null, options.Internet ? "--internet" : null];
-        return (options.Repeat ?? RepeatCommand.OfRun(options.ScenarioPath, flags.OfType<string>())).For(seed, only);
+        return (options.Repeat ?? RepeatCommand.OfRun(options.ScenarioPath, flags.OfType<string>())).For(seed, choice);
     }
 
     private RunReport Report(HistoryRecorder history, Injector injector, ClusterTest test, IReadOnlyList<Finding> findings) =>
@@ -148,7 +206,7 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
             Scenario = scenario.Name,
             Story = scenario.Story,
             Seed = seed,
-            Command = Command(scenario.Only),
+            Command = Command(scenario.Choice),
             StartedAt = history.StartedAt,
             FaultsFrom = test.FaultsFrom,
             FaultsTo = test.FaultsTo ?? history.Now,

@@ -12,18 +12,27 @@ internal static partial class LeaderLog
 {
     /// <summary>
     /// Returns the times at which a manager reported itself as leader. Ignores what it logs about other managers, which
-    /// may be outdated.
+    /// may be outdated. A manager logs its id when it starts, and its name afterwards.
     /// </summary>
     public static IEnumerable<LeaderClaim> Claims(string node, IEnumerable<string> lines, DateTimeOffset start)
     {
         var all = lines.ToList();
         var own = all.Select(l => Started().Match(l)).Where(m => m.Success).Select(m => m.Groups["id"].Value).ToHashSet();
-        foreach (var match in all.Select(l => Leads().Match(l)).Where(m => m.Success && own.Contains(m.Groups["id"].Value)))
+        var id = "";
+        foreach (var line in all)
         {
+            id = Started().Match(line) is { Success: true } started ? started.Groups["id"].Value : id;
+            var match = Leads().Match(line);
+            var leader = match.Groups["id"].Value == node ? id : match.Groups["id"].Value;
+            if (!own.Contains(leader))
+            {
+                continue;
+            }
+
             var at = DateTimeOffset.Parse(match.Groups["at"].ValueSpan, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);
             yield return new LeaderClaim(
                 long.Parse(match.Groups["term"].ValueSpan, CultureInfo.InvariantCulture),
-                match.Groups["id"].Value,
+                leader,
                 node,
                 at - start,
                 match.Groups["ready"].Value == "True"
@@ -34,7 +43,9 @@ internal static partial class LeaderLog
     [GeneratedRegex(@"started Raft on node (?<id>\w+):")]
     private static partial Regex Started();
 
-    [GeneratedRegex(@"(?<at>\d{4}-\d\d-\d\dT[\d:.]+Z) .*\] (?<id>\w+) is the leader in term (?<term>\d+) \(ready: (?<ready>\w+)\)")]
+    [GeneratedRegex(
+        @"(?<at>\d{4}-\d\d-\d\dT[\d:.]+Z) .*\] (?<id>[\w-]+)(/\w+)? is the leader in term (?<term>\d+) \(ready: (?<ready>\w+)\)"
+    )]
     private static partial Regex Leads();
 
     /// <summary>Reads a log file that the daemon may still be writing to.</summary>

@@ -64,6 +64,17 @@ internal sealed class StackJudge(StackTest stack, HistoryRecorder history, Injec
             );
     }
 
+    /// <summary>Whether what the clients and the managers have seen so far is a violation. It changes no later judgement.</summary>
+    public async Task<bool> IsViolatedAsync(CancellationToken cancellation)
+    {
+        stack.Journal.RecordEnds(await stack.Watch.PastAsync(cancellation));
+        var data = await JudgeStoresAsync(limit: null, cancellation);
+        return Findings(Evidence(history.Now, isPartial: true), data, _judged).Any(finding => finding.Verdict == Verdict.Violated);
+    }
+
+    /// <summary>Returns what the run cannot test, whatever its faults are.</summary>
+    public IEnumerable<string> MissingRequests() => Coverage.MissingRequests(Evidence(history.Now, isPartial: true));
+
     /// <summary>Reads the stores and the containers for the last time, and runs the invariants. The clients have stopped.</summary>
     /// <param name="limit">The time in which a store may catch up. It is zero if the application has not recovered.</param>
     public async Task<List<Finding>> FinishAsync(TimeSpan limit, CancellationToken cancellation)
@@ -98,9 +109,12 @@ internal sealed class StackJudge(StackTest stack, HistoryRecorder history, Injec
             one => one.Key.Operations(Zero),
             (one, operation) => operation with { Anomaly = one.Value.Anomalies.GetValueOrDefault(operation) }
         );
+        List<Finding> findings = [.. Findings(seen, data, TimeSpan.Zero), .. report.Findings];
         return report with
         {
-            Findings = [.. Findings(seen, data, TimeSpan.Zero), .. report.Findings],
+            Findings = findings,
+            Excused = [.. findings.SelectMany(finding => finding.Excused).Union(report.Excused)],
+            Part = report.Part is { } part ? part with { Gaps = [.. Coverage.OfStack(seen, report.Faults)] } : null,
             Operations = [.. report.Operations.Concat(operations).OrderBy(operation => operation.Invoked)],
             Probes = [.. seen.Probes.Select(probe => ProbeFigures.Of(probe, end))],
             Tasks = seen.Tasks,
@@ -149,7 +163,7 @@ internal sealed class StackJudge(StackTest stack, HistoryRecorder history, Injec
 
             // A value that may still wait in a queue is lost only if the queue has had its time.
             var start = history.Now;
-            var judged = await store.JudgeAsync(Zero, limit.Value, cancellation);
+            var judged = await store.JudgeAsync(Zero, limit.Value, injector.Say, cancellation);
             return limit == TimeSpan.Zero || Stalls.Explain(start, history.Now) ? judged.Certain : judged;
         }
     }

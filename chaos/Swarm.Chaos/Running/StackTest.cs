@@ -1,3 +1,4 @@
+using Swarm.Chaos.Checkers;
 using Swarm.Chaos.OwnTests;
 using Swarm.Chaos.Probes;
 using Swarm.Chaos.Recovering;
@@ -27,11 +28,15 @@ internal sealed class StackTest : IDisposable
     {
         (_spec, Shell, _options, _time, _setup) = (spec, shell, options, shell.Cluster.Time, new Queue<CommandSpec>(spec.Setup));
         Journal = new TaskJournal(shell.Cluster, shell.Stack);
-        Calls = new CallWatch(shell.Stack, Journal);
+        Calls = new CallWatch(shell.Stack, Journal, _time);
         Invariants = [.. spec.Invariants.Select(command => new Invariant(command, shell.RunAsync, _time))];
         Tests = tests is null
             ? null
-            : new TestRuns(spec.Tests!, tests.RunAsync, tests.CountConnections, options.Logs, _time) { OnStarted = WatchAsync };
+            : new TestRuns(spec.Tests!, tests.RunAsync, tests.CountConnections, options.Logs, _time)
+            {
+                OnStarted = WatchAsync,
+                Say = options.Say,
+            };
         _probes =
         [
             .. spec.Probes.Select(probe => new ProbeRun(
@@ -50,7 +55,7 @@ internal sealed class StackTest : IDisposable
     public IReadOnlyList<ProbeRun> Probes => _probes;
     public IReadOnlyList<StoreWorkload> Stores => _stores;
     public IReadOnlyList<string> MayExit => _spec.MayExit;
-    public IEnumerable<string> LeftOut => _leftOut.Concat(_spec.LeftOut);
+    public IEnumerable<string> LeftOut => _leftOut.Concat(_spec.LeftOut).Concat(Calls.Unsteady.Select(SilentCalls.Unexpected));
     public StackWatch Watch => Shell.Stack;
     public WriterWatch Writers => new(Shell, _stores);
 
@@ -87,12 +92,16 @@ internal sealed class StackTest : IDisposable
         Task.WhenAll([
             Watch.RunAsync(stop),
             Journal.RunAsync(stop),
+            Calls.RunAsync(stop),
             .. _probes.Select(probe => probe.RunAsync(stop, interruption)),
             .. _stores.Select(store => store.RunAsync(seed, stop)),
         ]);
 
     public Recovery NewRecovery(TimeSpan steady) =>
-        new([.. _probes.Select(probe => Witness.Of(probe, steady)), .. _stores.Select(Witness.Of)], MissingAsync, steady, _time);
+        new([.. _probes.Select(probe => Witness.Of(probe, steady)), .. _stores.Select(Witness.Of)], MissingAsync, steady, _time)
+        {
+            Calls = () => Calls.History,
+        };
 
     /// <summary>Names the containers that the cluster has replaced but not yet stopped, as after a partition.</summary>
     public IReadOnlyList<string> Strays() =>

@@ -69,6 +69,7 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallR
             Answer = Takes(FaultOptions.Http) ? WrongAnswerReader.Read(map) : null,
             Failover = stack is not null && fault.Lasts ? map.ReadOrNull("failover", Units.Positive, Units.APositive) : null,
             Outlasts = stack is not null && (fault.Lasts || fault is TaskEndFault) ? Services(map, "outlast") : null,
+            Timeouts = stack is not null && fault is TaskPauseFault ? map.ReadOrNull("timeouts", Units.Positive, Units.APositive) : null,
             Name = Takes(FaultOptions.Name) ? map.Text("name") : null,
             Amount =
                 Takes(FaultOptions.Port) ? map.Number("port", 1, MaxPort, 0)
@@ -199,7 +200,8 @@ internal sealed class FaultReader(ClusterShape cluster, TimeSpan duration, CallR
 
         if (!FaultCatalog.Kinds.Contains(kind))
         {
-            throw map.Wrong("kind", $"unknown fault '{kind}': use one of {string.Join(", ", FaultCatalog.Kinds)}");
+            var near = Model.Suggestions.Nearest(kind, FaultCatalog.Kinds) is { } meant ? $" (did you mean {meant}?)" : "";
+            throw map.Wrong("kind", $"unknown fault '{kind}'{near}: use one of {string.Join(", ", FaultCatalog.Kinds)}");
         }
 
         if (TaskTarget.Parse(target) is { } tasks)

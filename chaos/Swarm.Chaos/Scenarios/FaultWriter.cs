@@ -64,6 +64,7 @@ public static class FaultWriter
         Add("iops", options.HasFlag(FaultOptions.Operations) && fault.Amount > 0 ? Number(fault.Amount) : null);
         Add("limit", options.HasFlag(FaultOptions.Limit) ? Number(fault.Amount) + "B" : null);
         Add("rate", options.HasFlag(FaultOptions.Rate) ? Number(fault.Amount / 1000.0) + "kbit" : null);
+        Add("timeouts", fault.Timeouts is { } timeouts ? Time(timeouts) : null);
         Add("failover", fault.Failover is { } failover ? Time(failover) : null);
         Add("outlast", fault.Outlasts);
         Add("which", fault.HitsWriter ? "writer" : null);

@@ -36,13 +36,12 @@ public sealed record Scenario
     internal bool HasCycles { get; init; }
 
     /// <summary>The least length of the baseline and of the period that proves a recovery.</summary>
-    internal TimeSpan Steady { get; init; } = DefaultSteady;
+    public TimeSpan Steady { get; init; } = DefaultSteady;
 
     /// <summary>Indicates that no fault follows the first violation.</summary>
     public bool FailsFast { get; init; }
 
-    /// <summary>The number of the only fault that happens, or <c>null</c> for all.</summary>
-    public int? Only { get; init; }
+    public FaultChoice Choice { get; init; } = FaultChoice.All;
 }
 
 /// <param name="DiskBytes">The size of each node's disk. <c>null</c> if the nodes share the disk of this machine.</param>

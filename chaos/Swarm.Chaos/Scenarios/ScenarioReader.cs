@@ -168,7 +168,15 @@ public static class ScenarioReader
         var faults = map.Maps("faults")
             .Select(fault =>
                 reader.Read(fault)
-                    is { IsAimed: false, Failover: null, Outlasts: null, IfCalled: false, RestartsCallers: null, Backoff: null } spec
+                    is {
+                        IsAimed: false,
+                        Failover: null,
+                        Outlasts: null,
+                        IfCalled: false,
+                        RestartsCallers: null,
+                        Backoff: null,
+                        Timeouts: null
+                    } spec
                 && RunningSpec.Kinds.Contains(spec.Kind)
                 && (spec.Kind == "pause" || spec.For.High == TimeSpan.Zero)
                 && TaskTarget.Parse(spec.Target) is not null
@@ -176,7 +184,8 @@ public static class ScenarioReader
                     : throw fault.Wrong(
                         "kind",
                         $"containers in use support only {string.Join(", ", RunningSpec.Kinds)}, with the target {TaskTarget.Examples}"
-                            + " and without 'which', 'if', 'restart-callers', 'backoff', 'outlast' and 'failover'. Only a pause takes 'for'"
+                            + " and without 'which', 'if', 'restart-callers', 'backoff', 'outlast', 'timeouts' and 'failover'."
+                            + " Only a pause takes 'for'"
                     )
             )
             .ToList();

@@ -67,9 +67,8 @@ internal sealed partial record StackPart(IReadOnlyList<PartMember> Members)
     {
         var container = service.Spec.TaskTemplate!.ContainerSpec!;
         var facts = images.GetValueOrDefault(container.Image!);
-        var name = container.Image!.Split('@')[0].Split('/')[^1].Split(':')[0];
         string[] command = [.. container.Command ?? [], .. container.Args ?? []];
-        var program = KnownProgram.Of(name, command, facts?.Command ?? []);
+        var program = KnownProgram.Of(container, facts?.Command ?? []);
         var settings = MemberGroups.Settings(stack, service);
         var isRedis = program == KnownProgram.Sentinel || program?.Client == "redis";
         var set = isRedis ? RedisPort().Match(settings).Groups[1].Value : "";
@@ -85,13 +84,7 @@ internal sealed partial record StackPart(IReadOnlyList<PartMember> Members)
             $"{program?.Port}",
             .. container is { Command: null or [], Args: null or [] or [['-', ..], ..] } ? facts?.Ports ?? [] : [],
         ];
-        return new PartMember(
-            ServiceDescription.Of(service),
-            program,
-            ports.Select(TcpPort).FirstOrDefault(port => port > 0),
-            string.Join(' ', container.Healthcheck?.Test?.Skip(1) ?? []),
-            settings
-        );
+        return new PartMember(ServiceDescription.Of(service), program, ports.Select(TcpPort).FirstOrDefault(port => port > 0), settings);
     }
 
     /// <summary>Returns the ports under <c>expose</c>. It has no effect in a cluster, so the services lack it.</summary>
@@ -116,9 +109,8 @@ internal sealed partial record StackPart(IReadOnlyList<PartMember> Members)
 }
 
 /// <param name="Port">The port for its clients, or zero.</param>
-/// <param name="HealthCheck">The command of its health check, or nothing.</param>
 /// <param name="Settings">Its arguments, variables and configs.</param>
-internal sealed record PartMember(Described Service, KnownProgram? Program, int Port, string HealthCheck, string Settings)
+internal sealed record PartMember(Described Service, KnownProgram? Program, int Port, string Settings)
 {
     public string Name => Service.Name;
 

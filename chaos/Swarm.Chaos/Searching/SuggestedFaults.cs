@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Swarm.Chaos.Stacks;
 
 namespace Swarm.Chaos.Searching;
 
@@ -26,24 +27,32 @@ internal sealed partial class SuggestedFaults
         ProgramStart = 4,
         PowerOff = 1,
         NodeOff = 5,
+        DiskFull = 3,
         Replacement = 20;
+
+    /// <summary>A pause is extended while requests are pending, so that it exceeds the usual timeouts of five and ten seconds.</summary>
+    private const string Timeouts = ", timeouts: 8s";
 
     /// <summary>Sentinel asks for replicas every 10 s, and gives a primary up after 30 s (the defaults in sentinel.c).</summary>
     private const int SentinelDiscovery = 12,
         SentinelPatience = 30;
 
-    /// <summary>The cheap faults come first. The updates also show the kills which calls happen only at a start.</summary>
+    /// <summary>
+    /// Those come first that find most bugs of the gallery for their time. The updates also show the kills which calls happen only at a
+    /// start.
+    /// </summary>
     private static readonly string[] Order =
     [
         "lost-answer",
         "http",
-        "refuse",
-        "slow",
-        "update",
-        "pause",
-        "kill",
-        "cut",
         "power-cut",
+        "disk-full",
+        "update",
+        "kill",
+        "refuse",
+        "pause",
+        "slow",
+        "cut",
         "isolate",
         LastKind,
     ];
@@ -149,6 +158,7 @@ internal sealed partial class SuggestedFaults
             _lines.Add(("power-cut", "# " + Line("power-cut", $"nodes of {store.Names}", PowerOff)));
         }
 
+        AddFullDisk(store);
         if (store.IsSingle)
         {
             AddKill(store);
@@ -169,6 +179,23 @@ internal sealed partial class SuggestedFaults
         }
     }
 
+    /// <summary>Some known stores rightly refuse all writes after a full disk until they are restarted, as NATS does.</summary>
+    private void AddFullDisk(StackPart store)
+    {
+        if (!_isRoot)
+        {
+            _leftOut.Add($"a full disk of {store.Names} (it needs root)");
+        }
+        else if (store.Program is null or { Client: "postgres" })
+        {
+            Add("disk-full", $"node of {store.Names}", DiskFull, Aim(store));
+        }
+        else
+        {
+            _leftOut.Add($"a full disk of {store.Names} (add it if the store is meant to recover by itself)");
+        }
+    }
+
     private void AddStateless(StackPart part, bool isMain)
     {
         if (!part.IsSingle)
@@ -186,7 +213,7 @@ internal sealed partial class SuggestedFaults
         // A node without power closes no connection, so the callers keep theirs.
         if (Callers(part).Length > 0)
         {
-            Add("kill", $"node of {part.Names}", PowerOff, IfCalled);
+            _lines.Add(("isolate", Line("kill", $"node of {part.Names}", PowerOff, IfCalled)));
         }
 
         // The cluster then starts a second task while the first still runs. Only an application's own program can mind that.
@@ -235,7 +262,7 @@ internal sealed partial class SuggestedFaults
         }
         else if (part.HasData)
         {
-            Add("pause", $"task of {part.Names}", Hang, Aim(part) + IfCalled);
+            Add("pause", $"task of {part.Names}", Hang, Aim(part) + Timeouts + IfCalled);
         }
         else if (part.Members is [{ Port: 0, Service.Replicas: > 1 and var workers }])
         {
@@ -247,7 +274,7 @@ internal sealed partial class SuggestedFaults
         }
         else
         {
-            Add("pause", $"service {part.Names}", more: IfCalled);
+            Add("pause", $"service {part.Names}", more: Timeouts + IfCalled);
         }
     }
 

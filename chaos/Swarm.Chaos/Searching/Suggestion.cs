@@ -1,4 +1,4 @@
-using System.Text.RegularExpressions;
+using Swarm.Chaos.Probes;
 using Swarm.Compose;
 using Swarm.Compose.Conversion;
 using Swarm.Compose.Tree;
@@ -6,7 +6,7 @@ using Swarm.Compose.Tree;
 namespace Swarm.Chaos.Searching;
 
 /// <summary>Writes the scenario that is worth trying first for a stack. A correct stack should pass it.</summary>
-public static partial class Suggestion
+public static class Suggestion
 {
     private const int Managers = 3,
         Workers = 2;
@@ -162,9 +162,9 @@ public static partial class Suggestion
     private static string? Question(StackPart part)
     {
         var members = part.Members;
-        if (members.All(member => LocalAddress().IsMatch(member.HealthCheck)))
+        if (members.All(member => HealthAddress.In(member.Service.HealthCheck) is not null))
         {
-            return Any("http", member => $"http://{member.Name}{LocalAddress().Match(member.HealthCheck).Groups["rest"].Value}");
+            return Any("http", member => $"http://{member.Name}{HealthAddress.In(member.Service.HealthCheck)}");
         }
 
         if (members.All(member => WebPorts.Contains(member.Port)))
@@ -178,7 +178,7 @@ public static partial class Suggestion
             return Any("tcp", member => $"{member.Name}:{member.Port}");
         }
 
-        return members[0].HealthCheck.Length > 0 ? $"command: {Quoted(members[0].HealthCheck)}, in: {members[0].Name}" : null;
+        return members[0].Service.HealthCheck is { Length: > 0 } check ? $"command: {Quoted(check)}, in: {members[0].Name}" : null;
 
         string Any(string key, Func<PartMember, string> address) => $"{key}: {OneOrList([.. members.Select(address)])}";
     }
@@ -199,10 +199,6 @@ public static partial class Suggestion
         '"'
         + text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).ReplaceLineEndings("\\n")
         + '"';
-
-    /// <summary>An address of the container itself, as health checks use it. Clients for HTTP need no scheme.</summary>
-    [GeneratedRegex(@"(http://|\b(curl|wget)\s([^|&;]*\s)?)(localhost|127\.0\.0\.1)(?!:\$)(?<rest>(:\d+)?(/[^\s""'|&;]*)?)")]
-    private static partial Regex LocalAddress();
 }
 
 /// <param name="Files">The compose files, as the scenario names them.</param>

@@ -89,7 +89,8 @@ public sealed class ImageSupply(Stack stack, IReadOnlyList<string> archives, Fun
             throw new RunException($"cannot load the images of the stack: {e.Message}", e);
         }
 
-        LabImages For(IEnumerable<StackService> services) => new(cluster.Lab, Say.Invoke) { Only = NodesFor(services) };
+        LabImages For(IEnumerable<StackService> services) =>
+            new(cluster.Lab, Say.Invoke) { Only = NodesFor(services), Bases = new MachineEngines(cluster.Lab.Host, engine) };
     }
 
     /// <summary>The first node gets all images, because builds and a scenario's commands use its engine.</summary>

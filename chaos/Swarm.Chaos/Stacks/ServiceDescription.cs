@@ -45,6 +45,9 @@ internal static class ServiceDescription
                     .Where(mount => !service.Mounts.Any(bind => bind.IsRelative && bind.Target == mount.Target))
                     .Select(mount => mount.Target!),
             ],
+            IsStore = KnownProgram.Of(template.ContainerSpec, [])?.IsStore == true,
+            HealthCheck = string.Join(' ', check?.Test?.Skip(1) ?? []),
+            StartsFirst = service.Spec.UpdateConfig?.Order == "start-first",
             StopsByKill = template.ContainerSpec.StopSignal is "SIGKILL" or "KILL" or "9",
             Aliases = [service.Name, .. (template.Networks ?? []).SelectMany(network => network.Aliases ?? [])],
             Ports = [.. (service.Spec.EndpointSpec?.Ports ?? []).Where(port => port.PublishedPort > 0)],

@@ -40,16 +40,22 @@ internal sealed class TaskContainer
 
     public bool Listens() => ListeningPorts().Count > 0;
 
-    /// <summary>Returns the ports of its TCP sockets in the state 0A, listening, outside 127.0.0.0/8 (proc_net_tcp.rst).</summary>
+    /// <summary>Returns the TCP ports at which others can reach it.</summary>
     /// <exception cref="IOException">It has ended.</exception>
-    public List<int> ListeningPorts() =>
-        [
-            .. from file in Directory.GetFiles($"/proc/{Details.State.Pid}/net", "tcp*")
-            from line in File.ReadLines(file)
-            let fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)
-            where fields is [_, _, _, "0A", ..] && !fields[1].Contains("7F:", StringComparison.Ordinal)
-            select int.Parse(fields[1].Split(':')[1], NumberStyles.HexNumber, CultureInfo.InvariantCulture),
-        ];
+    public List<int> ListeningPorts() => [.. Sockets().Where(socket => socket.IsListening).Select(socket => socket.Port)];
+
+    /// <summary>Returns its TCP sockets, or none if it has ended.</summary>
+    public List<TcpSocket> SocketsWhileAlive()
+    {
+        try
+        {
+            return [.. Sockets()];
+        }
+        catch (IOException) when (!IsAlive)
+        {
+            return [];
+        }
+    }
 
     /// <summary>Returns its present health, or <c>null</c> if its node does not respond or has removed it.</summary>
     public async Task<HealthState?> HealthAsync(ClusterAccess cluster, CancellationToken cancellation)
@@ -85,4 +91,7 @@ internal sealed class TaskContainer
             throw new IOException($"cannot inspect {task}: {e.Message}", e);
         }
     }
+
+    private IEnumerable<TcpSocket> Sockets() =>
+        Directory.GetFiles($"/proc/{Details.State.Pid}/net", "tcp*").SelectMany(File.ReadLines).Select(TcpSocket.Parse).OfType<TcpSocket>();
 }

@@ -36,6 +36,9 @@ public sealed record Judgement(Finding Finding, IReadOnlyDictionary<Operation, s
     /// <summary>What is certain as long as a member or a queue may still catch up. <c>null</c> if the finding is final.</summary>
     public Judgement? Meanwhile { get; init; }
 
+    /// <summary>Indicates that every member was read, and that all lack an acknowledged write.</summary>
+    internal bool IsLostEverywhere { get; init; }
+
     public Judgement Certain => Meanwhile ?? this;
 
     /// <summary>Returns an unknown verdict that later reads may decide.</summary>

@@ -17,7 +17,7 @@ internal sealed class SetModel(string name) : IStoreModel
     private static readonly TimeSpan SlowTrialTime = TimeSpan.FromSeconds(30);
 
     /// <summary>A store may answer before it has replayed its log.</summary>
-    private static readonly TimeSpan Replay = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan Replay = TimeSpan.FromSeconds(5);
 
     public bool AllowsDuplicates { get; init; }
 
@@ -99,10 +99,15 @@ internal sealed class SetModel(string name) : IStoreModel
                 property,
                 $"{missing} of {set.Acknowledged.Count} acknowledged writes are missing, and may still appear"
             );
-            return violated with { Meanwhile = Judgement.Violated(property, lasting) ?? Judgement.Of(waiting) };
+            return violated with
+            {
+                Meanwhile = Judgement.Violated(property, lasting) ?? Judgement.Of(waiting),
+                IsLostEverywhere = Late is null && set.Lost.Count > 0 && lists.Count == final.Count,
+            };
         }
 
-        return Judgement.Unread(property, final) ?? Judgement.Of(Finding.Held(property, Summary(set, absences)));
+        string[] excused = set.Duplicated.Count == 0 ? [] : [$"{Plural.Of(set.Duplicated.Count, "duplicate")} in {property}"];
+        return Judgement.Unread(property, final) ?? Judgement.Of(Finding.Held(property, Summary(set, absences)) with { Excused = excused });
     }
 
     private static string Writes(int count, string kind = "") => Plural.Of(count, $"{kind}write is", $"{kind}writes are");

@@ -71,6 +71,7 @@ internal sealed class StoreReader(CallReader calls)
         {
             Name = _names.Add(name) ? name : $"{name} ({index + 1})",
             Index = index,
+            IsDirect = map.Has("store"),
             Model = entry.Read(map, index, operations),
             Members = members,
             Program = program,

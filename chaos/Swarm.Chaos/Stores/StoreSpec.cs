@@ -1,3 +1,4 @@
+using Swarm.Chaos.Histories;
 using Swarm.Chaos.Probes;
 
 namespace Swarm.Chaos.Stores;
@@ -36,6 +37,19 @@ public sealed record StoreSpec
     public required IReadOnlyDictionary<string, string> Variables { get; init; }
 
     public required IReadOnlyDictionary<string, CallSpec> Calls { get; init; }
+
+    /// <summary>Indicates a ready-made client, which has no part of the application between itself and the store.</summary>
+    internal bool IsDirect { get; init; }
+
+    /// <summary>The request or the program that writes, such as "POST web/add". Queries and arguments may have secrets.</summary>
+    internal string Writer =>
+        Calls.FirstOrDefault(call => new StoreRequest(call.Key).Kind is not (OperationKind.Read or OperationKind.List)).Value switch
+        {
+            { Http: { } address } call =>
+                $"{call.Request.Method} {new Uri(address).Authority}{Uri.UnescapeDataString(new Uri(address).AbsolutePath)}",
+            { Command: not null } => $"the command of {Name}",
+            _ => $"a client of {Name}",
+        };
 
     /// <summary>The hosts that it uses, as far as they are known. The port of a member is zero.</summary>
     public IEnumerable<(string Host, int Port)> Hosts =>

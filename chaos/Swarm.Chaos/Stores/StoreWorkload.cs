@@ -124,20 +124,26 @@ internal sealed class StoreWorkload : IDisposable
 
     /// <summary>Reads the store until the verdict on the writes so far is final, at most for <paramref name="limit"/>.</summary>
     /// <param name="zero">The moment from which the times of the result count.</param>
-    public async Task<Judgement> JudgeAsync(DateTimeOffset zero, TimeSpan limit, CancellationToken cancellation)
+    /// <param name="say">Is told what the wait is for.</param>
+    public async Task<Judgement> JudgeAsync(DateTimeOffset zero, TimeSpan limit, Action<string> say, CancellationToken cancellation)
     {
-        var start = _history.Now;
+        var (start, suspicions) = (_history.Now, new Suspicions(say, limit, _time));
+
         while (true)
         {
             var waited = _history.Now - start;
             var judged = Judge(await ReadAllAsync(_judges, cancellation), start, zero);
             var isDone = judged.Certain.Finding.Verdict == Verdict.Violated || judged.Meanwhile is null;
-            if (isDone || waited >= limit)
+
+            // A ready-made client writes to the store itself, so no queue can still hold what every member lacks.
+            var isLost = Spec.IsDirect && judged.IsLostEverywhere && waited > SetModel.Replay;
+            if (isDone || isLost || waited >= limit)
             {
                 _isBehind = false;
                 return isDone ? judged.Certain : judged;
             }
 
+            suspicions.Report([(Spec.Name, () => $"{Spec.Name}: {judged.Certain.Finding.Summary}")]);
             _isBehind = waited > RereadInterval;
             await Task.Delay(_isBehind ? RereadInterval : Backoff, _time, cancellation);
         }

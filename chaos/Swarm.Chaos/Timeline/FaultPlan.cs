@@ -51,18 +51,16 @@ public static class FaultPlan
             }
         }
 
-        if (scenario.Only < 1 || scenario.Only > planned.Count)
-        {
-            throw new ScenarioException($"{scenario.Name} has no fault {scenario.Only}: choose one from 1 to {planned.Count}");
-        }
-
-        return
-        [
-            .. planned
-                .OrderBy(fault => fault.At)
-                .Select((fault, i) => new PlannedFault(i + 1, fault.Spec, fault.At, fault.For, fault.Seed) { IsCycle = scenario.HasCycles })
-                .Where(fault => fault.Number == (scenario.Only ?? fault.Number)),
-        ];
+        return Choose(
+            scenario,
+            [
+                .. planned
+                    .OrderBy(fault => fault.At)
+                    .Select(
+                        (fault, i) => new PlannedFault(i + 1, fault.Spec, fault.At, fault.For, fault.Seed) { IsCycle = scenario.HasCycles }
+                    ),
+            ]
+        );
 
         void Plan((FaultSpec, TimeSpan, TimeSpan, long) fault)
         {
@@ -72,6 +70,23 @@ public static class FaultPlan
                 throw new ScenarioException($"{scenario.Name} has more than {MaxFaults} faults: list fewer, or increase 'every'");
             }
         }
+    }
+
+    private static List<PlannedFault> Choose(Scenario scenario, List<PlannedFault> all)
+    {
+        var choice = scenario.Choice;
+        if (choice.Only.Except(all.Select(fault => fault.Number)).ToList() is [var unknown, ..])
+        {
+            throw new ScenarioException($"{scenario.Name} has no fault {unknown}: choose one from 1 to {all.Count}");
+        }
+
+        if (!scenario.HasCycles && (choice.Shard is not null || choice.Watch > TimeSpan.Zero))
+        {
+            throw new ScenarioException($"{scenario.Name} has no 'cycles', which --shard, --jobs and --watch need");
+        }
+
+        var chosen = all.FindAll(fault => choice.Only.Count == 0 || choice.Only.Contains(fault.Number));
+        return choice.Shard is { } shard ? [.. ShardPlan.Of(chosen, shard)] : chosen;
     }
 
     /// <summary>The random choices of a single fault do not depend on the other lines, so that these can be removed.</summary>

@@ -13,6 +13,9 @@ public sealed record PlannedFault(int Number, FaultSpec Spec, TimeSpan At, TimeS
     /// <summary>Indicates that it has no time of its own.</summary>
     internal bool IsCycle { get; init; }
 
+    /// <summary>Indicates the kill of the callers in a fault with <c>restart-callers</c>.</summary>
+    internal bool IsRestart { get; init; }
+
     /// <summary>A name that is the same in every run, such as "kill task of db".</summary>
     internal string Name =>
         Spec switch

@@ -48,6 +48,15 @@ public sealed class ContainerEndsTests
         );
 
     [Theory]
+    [InlineData(5, Verdict.Held)]
+    [InlineData(24, Verdict.Violated)]
+    public void Replacement_that_has_worked_may_not_exit_although_the_recovery_is_still_open(int second, Verdict verdict) =>
+        Assert.Equal(
+            verdict,
+            Check(new TaskEnd(1, false), second, [Fault(1, "kill", "web.1") with { Recovered = null }], start: 2000)!.Verdict
+        );
+
+    [Theory]
     [InlineData("pause", new string[0], Verdict.Held)]
     [InlineData("cut", new[] { "db" }, Verdict.Violated)]
     public void Health_check_may_fail_in_a_fault_of_its_own_container(string kind, string[] peers, Verdict verdict) =>

@@ -54,19 +54,48 @@ public sealed class CoverageTests
     public void Probe_may_use_any_name_or_the_published_port(string host, int port, bool isAsked) =>
         Assert.Equal(!isAsked, Untested(host, port, Hit("web")).Contains("web (no probe)"));
 
-    private static IReadOnlyList<string> Untested(string host, int port, params FaultEvent[] faults)
+    [Theory]
+    [InlineData("/health", false, true)]
+    [InlineData("/", true, true)]
+    [InlineData("/", false, false)]
+    [InlineData("/orders", false, false)]
+    public void Run_that_asks_only_a_health_check_or_a_guessed_path_says_so(string path, bool isGuess, bool isNamed)
     {
-        var probe = new ProbeSpec
+        var web = Web with { HealthCheck = "curl -f http://localhost:8000/health" };
+        var probe = Probe("web", 8000, path) with { AcceptsClientErrors = isGuess };
+        var missing = Coverage.MissingRequests(new StackEvidence([web], [new ProbeHistory(probe, [])], default));
+        Assert.Equal(isNamed, missing.Any(gap => gap.StartsWith("a real request", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData(9, true)]
+    [InlineData(3, false)]
+    public void Fault_that_ends_while_the_requests_still_wait_has_not_tested_their_timeout(int answered, bool isNamed)
+    {
+        var cut = Hit("grafana") with { Kind = "cut", End = TimeSpan.FromSeconds(5) };
+        var probe = new ProbeHistory(
+            Probe("web", 80, "/page"),
+            [new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(answered), "status 500")]
+        );
+        var gaps = Coverage.Untested(new StackEvidence([Web, Grafana], [probe], default), [cut]);
+        Assert.Equal(isNamed, gaps.Contains("the timeouts of web in fault 1 (its requests still waited)"));
+    }
+
+    private static IReadOnlyList<string> Untested(string host, int port, params FaultEvent[] faults) =>
+        Coverage.Untested(new StackEvidence([Web, Grafana, Job], [new ProbeHistory(Probe(host, port, "/page"), [])], default), faults);
+
+    private static ProbeSpec Probe(string host, int port, string path)
+    {
+        return new ProbeSpec
         {
-            Name = "tcp",
-            Tcp = (host, port),
+            Name = "http",
+            Http = new Uri($"http://{host}:{port}{path}"),
             Every = default,
             Errors = 0,
             LongestGap = default,
             P99 = default,
             Timeout = default,
         };
-        return Coverage.Untested(new StackEvidence([Web, Grafana, Job], [new ProbeHistory(probe, [])], default), faults);
     }
 
     private static FaultEvent Hit(string service) =>

@@ -165,7 +165,7 @@ public sealed class ProbeAnsweredTests
     [InlineData("pause", "db", 4, "status 503", null)]
     [InlineData("pause", "db", 4, "no answer within 2 s", "web must give up on db sooner")]
     [InlineData("update", "web", 4, "Connection reset", "On SIGTERM")]
-    [InlineData("update", "web", 4, "Connection refused", null)]
+    [InlineData("update", "web", 4, "Connection refused", "Add a health check to web")]
     public void Fault_excuses_only_the_errors_that_it_forces(string kind, string service, double at, string error, string? advice)
     {
         var samples = Samples(0, 0);
@@ -174,6 +174,27 @@ public sealed class ProbeAnsweredTests
         var finding = Check(samples, [fault], replicas: 2, probe: Web with { Errors = 0, ExcusesForced = true });
         Assert.Equal(advice is null ? Verdict.Held : Verdict.Violated, finding.Verdict);
         Assert.Contains(advice ?? "", string.Concat(finding.Details), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true, Verdict.Violated)]
+    [InlineData(false, Verdict.Held)]
+    public void Single_replica_must_serve_in_its_update_if_the_new_task_starts_first(bool startsFirst, Verdict verdict)
+    {
+        var update = Kill("web", 1, 1) with { Kind = "update", End = Seconds(8), IsOnTasks = true };
+        var probe = new ProbeHistory(Web with { Errors = 0, ExcusesForced = true }, Samples(5, 5.2));
+        var web = new StackService("web", 1, HasHealthCheck: true) { StartsFirst = startsFirst };
+        var finding = new ProbeAnswered(0).Check(new Evidence { Faults = [update], Stack = new([web], [probe], Seconds(10)) });
+        Assert.Equal(verdict, finding.Verdict);
+        Assert.Equal(startsFirst ? [] : [$"2 failed requests of {Web.Name}"], finding.Excused);
+    }
+
+    [Fact]
+    public void Fault_without_an_effect_excuses_nothing()
+    {
+        var fault = Kill("db", 1, 1) with { End = Seconds(8), Unfelt = "it matched no packet" };
+        var finding = Check(Samples(5, 5.2), [fault], replicas: 1, probe: Web with { Errors = 0, ExcusesForced = true });
+        Assert.EndsWith("no fault explains it.", finding.Details[0], StringComparison.Ordinal);
     }
 
     [Theory]

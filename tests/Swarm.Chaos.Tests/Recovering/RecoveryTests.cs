@@ -15,6 +15,7 @@ public sealed class RecoveryTests
     private Func<int, bool> _fails = _ => false;
 
     private Func<int, int> _milliseconds = _ => 20;
+    private CallHistory _calls = CallHistory.Empty;
     private int _status = 503;
     private DateTimeOffset _complete;
 
@@ -136,6 +137,48 @@ public sealed class RecoveryTests
         }
     }
 
+    [Theory]
+    [InlineData(5, true)]
+    [InlineData(60, false)]
+    public async Task Steady_call_must_return_and_the_wait_for_it_is_announced_once(int silence, bool recovers)
+    {
+        var recovery = await WithBaselineAsync(0);
+        var (call, second, start) = (new Call("front", "back"), TimeSpan.FromSeconds(1), _time.GetUtcNow());
+        CallSample[] samples =
+        [
+            new(call, start - second, start, 2),
+            new(call, start + (second * silence), start + (second * (silence + 1)), 2),
+        ];
+        _calls = new CallHistory(samples, [new SteadyCall(call, second, 2)]);
+        var said = new List<string>();
+        var options = new ProofOptions { Say = said.Add, Describe = silent => $"no call to {silent.Call.To}" };
+
+        var proof = await _time.DriveAsync(() => recovery.ProveAsync(Limit, options, CancellationToken.None));
+
+        Assert.Equal((true, recovers ? 0 : 1), (proof.From is not null, proof.Unreturned.Count));
+        Assert.Matches(@"^no call to back; waiting up to [56] s$", Assert.Single(said));
+    }
+
+    [Fact]
+    public async Task Call_is_not_missed_before_anyone_has_looked()
+    {
+        var recovery = await WithBaselineAsync(0);
+        var (call, second, start) = (new Call("front", "back"), TimeSpan.FromSeconds(1), _time.GetUtcNow());
+        _calls = new CallHistory([new(call, start - second, start, 2)], [new SteadyCall(call, second, 2)]) { Until = start };
+        await _time.DriveAsync(() => recovery.ProveAsync(Limit, new ProofOptions { Say = Assert.Fail }, CancellationToken.None));
+        Assert.True(_time.GetUtcNow() - start > Limit * 2);
+    }
+
+    [Fact]
+    public async Task Wait_ends_when_another_violation_is_certain()
+    {
+        var recovery = await WithBaselineAsync(0);
+        _fails = _ => true;
+        var (start, options) = (_time.GetUtcNow(), new ProofOptions { IsDecidedAsync = _ => Task.FromResult(true) });
+        var proof = await _time.DriveAsync(() => recovery.ProveAsync(Limit, options, CancellationToken.None));
+        Assert.True(proof.IsAbandoned && _time.GetUtcNow() - start < Limit / 2);
+    }
+
     private ProbeSample Sample(int number, bool fails) =>
         new(Interval * number, (Interval * number) + TimeSpan.FromMilliseconds(_milliseconds(number)), fails ? $"status {_status}" : null);
 
@@ -149,7 +192,10 @@ public sealed class RecoveryTests
             _ => Task.FromResult<IReadOnlyList<string>>(_time.GetUtcNow() < _complete ? ["web has 1 of 2 tasks"] : []),
             TimeSpan.FromSeconds(1),
             _time
-        );
+        )
+        {
+            Calls = () => _calls,
+        };
         await _time.DriveAsync(() => recovery.TakeBaselineAsync(Limit, CancellationToken.None));
         return recovery;
     }

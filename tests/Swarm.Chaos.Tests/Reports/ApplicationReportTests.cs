@@ -35,10 +35,10 @@ public sealed class ApplicationReportTests
                 Findings = [Finding.Held("set", "nothing is lost"), Finding.Unknown("tcp db", "no recovery followed")],
                 Cycles =
                 [
-                    new([1], "slow db", Ms(0), Verdict.Unknown) { Cause = Finding.Unknown("tcp db", "late") },
+                    new([1], "slow db", Ms(0), Verdict.Unknown) { Damage = new(Finding.Unknown("tcp db", "late"), Ms(0), Ms(0)) },
                     new([2], "kill index", Ms(0), Verdict.Violated)
                     {
-                        Cause = Finding.Violated("set", "a value is missing", "list 7 lacks it"),
+                        Damage = new(Finding.Violated("set", "a value is missing", "list 7 lacks it"), Ms(0), Ms(0)),
                         Outage = Ms(10_000),
                         Command = "only 2",
                     },
@@ -46,6 +46,7 @@ public sealed class ApplicationReportTests
                 ],
             }
         ).WithWorstCycles();
+        report = report with { Headline = Headline.Of(report, new(CallHistory.Empty, [], new Dictionary<string, string>())) };
         using StringWriter text = new(),
             markdown = new();
 
@@ -55,7 +56,7 @@ public sealed class ApplicationReportTests
         Assert.Equal(Verdict.Violated, report.Verdict);
         Assert.Contains("<failure message=\"after fault 2: a value is missing\"", JUnitReport.Write(report), StringComparison.Ordinal);
         Assert.All([$"{text}", $"{markdown}", HtmlReport.Write(report)], shown =>
-            Assert.Matches("(?s)^((?!tcp db).)*kill index.*outage 10.0 s.*list 7 lacks it.*repeat with: only 2.*tcp db", shown)
+            Assert.Matches("(?s)^((?!tcp db).)*a value is missing.*list 7 lacks it.*repeat with: only 2.*tcp db", shown)
         );
     }
 

@@ -14,7 +14,7 @@ public sealed class LeaderLogTests
             "2026-01-02T03:04:06.000Z info: Swarm.Store.Consensus.Raft.RaftConsensus[2011] aaa is the leader in term 4 (ready: False)",
             "2026-01-02T03:04:06.100Z info: Swarm.Store.Consensus.Raft.RaftConsensus[2010] started Raft on node aaa: term "
                 + "4, commit index 0, 1 members",
-            "2026-01-02T03:04:06.500Z info: Swarm.Store.Consensus.Raft.RaftConsensus[2011] aaa is the leader in term 4 (ready: True)",
+            "2026-01-02T03:04:06.500Z info: Swarm.Store.Consensus.Raft.RaftConsensus[2011] m1 is the leader in term 4 (ready: True)",
             "2026-01-02T03:04:07.000Z info: Swarm.Store.Consensus.Raft.RaftConsensus[2011] bbb is the leader in term 5 (ready: False)",
             "2026-01-02T03:04:07.500Z info: Swarm.Store.Consensus.Raft.RaftConsensus[2011] none is the leader in term 6 (ready: False)",
             "not a line of ours",

@@ -19,8 +19,8 @@ public sealed class CycleScenarioTests : IDisposable
         var scenario = _folder.Read(Head + "cycles: [{ kind: kill, target: node, for: 1m }, { kind: pause, target: task }]");
         var plan = FaultPlan.Draw(scenario, 7);
         Assert.Equal(["  1. kill node for 60.00 s", "  2. pause task for 10.50 s"], plan.Select(fault => $"{fault}"));
-        Assert.Equal([plan[1]], FaultPlan.Draw(scenario with { Only = 2 }, 7));
-        Assert.Throws<ScenarioException>(() => FaultPlan.Draw(scenario with { Only = 3 }, 7));
+        Assert.Equal([plan[1]], FaultPlan.Draw(scenario with { Choice = new() { Only = [2] } }, 7));
+        Assert.Throws<ScenarioException>(() => FaultPlan.Draw(scenario with { Choice = new() { Only = [2, 3] } }, 7));
     }
 
     [Fact]

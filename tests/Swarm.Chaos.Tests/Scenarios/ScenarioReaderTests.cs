@@ -62,7 +62,7 @@ public sealed class ScenarioReaderTests
     [InlineData("9.5s", "9.5", "storm.yaml:4: 'duration' must be a duration such as 200ms, 1.5s or 1m30s, not '9.5'")]
     [InlineData("500ms..2s", "2s..1s", "storm.yaml:9: 'every' must be a duration or a range")]
     [InlineData("chance: 0.5", "chance: 1.5", "storm.yaml:9: 'chance' must be a number from 0 to 1")]
-    [InlineData("kind: kill", "kind: hurt", "storm.yaml:9: unknown fault 'hurt': use one of kill, ")]
+    [InlineData("kind: kill", "kind: hurt", "storm.yaml:9: unknown fault 'hurt' (did you mean cut?): use one of kill, ")]
     [InlineData("target: leader", "target: king", "storm.yaml:9: 'kill' does not support target 'king': use one of manager, leader")]
     [InlineData("kind: register", "kind: queue", "storm.yaml:6: 'kind' must be one of register, set, services, networks, not 'queue'")]
     [InlineData("name: storm", "name: calm", "storm.yaml:1: name 'calm' does not match the file name")]

@@ -92,12 +92,29 @@ public sealed class SuggestionTests
         Assert.NotNull(faults.First(fault => fault.Kind == "http").FittedTo(blind));
     }
 
+    [Theory]
+    [InlineData("own", true)]
+    [InlineData("postgres", true)]
+    [InlineData("nats", false)]
+    public void Service_with_data_meets_a_full_disk_or_the_scenario_says_that_it_does_not(string image, bool isFilled)
+    {
+        using var folder = new StackFolder($"services: {{ db: {{ image: {image}, volumes: ['a:/data'] }} }}\nvolumes: {{ a: {{}} }}");
+        var scenario = folder.Read(folder.Suggest());
+        Assert.Equal(isFilled, scenario.Faults.Any(fault => fault is { Kind: "disk-full", Target: "node of db" }));
+        Assert.Equal(!isFilled, scenario.Stack!.LeftOut.Any(gap => gap.StartsWith("a full disk of db", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void Scenario_names_the_faults_that_need_root()
     {
         using var folder = new StackFolder("services: { db: { image: postgres }, web: { image: web } }");
         Assert.Equal(
-            ["a power cut of db (it needs root)", "a pause of db (it needs root)", "a pause of web (it needs root)"],
+            [
+                "a power cut of db (it needs root)",
+                "a full disk of db (it needs root)",
+                "a pause of db (it needs root)",
+                "a pause of web (it needs root)",
+            ],
             folder.Read(folder.Suggest(canCutPower: false)).Stack!.LeftOut
         );
     }

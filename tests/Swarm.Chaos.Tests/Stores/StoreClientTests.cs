@@ -122,7 +122,12 @@ public sealed class StoreClientTests : IDisposable
         using var workload = Workload("kind: set, add: 'echo {value} >> data', list: cat data");
         Assert.Empty(await workload.TryAsync(CancellationToken.None));
         _folder.Write("data", "");
-        var (finding, anomalies) = await workload.JudgeAsync(TimeProvider.System.GetUtcNow(), TimeSpan.Zero, CancellationToken.None);
+        var (finding, anomalies) = await workload.JudgeAsync(
+            TimeProvider.System.GetUtcNow(),
+            TimeSpan.Zero,
+            _ => { },
+            CancellationToken.None
+        );
         Assert.Equal((Verdict.Violated, "lost"), (finding.Verdict, anomalies.First().Value));
 
         // An interrupted run cannot wait for a store that may still replay its log, but it names the missing writes.
@@ -147,7 +152,7 @@ public sealed class StoreClientTests : IDisposable
             await Task.Delay(10, limit.Token);
         }
 
-        var judged = await workload.JudgeAsync(TimeProvider.System.GetUtcNow(), TimeSpan.Zero, CancellationToken.None);
+        var judged = await workload.JudgeAsync(TimeProvider.System.GetUtcNow(), TimeSpan.Zero, _ => { }, CancellationToken.None);
         File.Delete(_folder.PathOf("hold"));
         Assert.Equal(Verdict.Held, judged.Finding.Verdict);
         Assert.EndsWith("1 unknown", judged.Finding.Summary, StringComparison.Ordinal);

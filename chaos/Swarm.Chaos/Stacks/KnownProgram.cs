@@ -1,4 +1,6 @@
-namespace Swarm.Chaos.Searching;
+using Swarm.Api.Wire;
+
+namespace Swarm.Chaos.Stacks;
 
 /// <summary>A server that compose files rarely describe, because only other services use it.</summary>
 /// <param name="Names">The names of its images and of its program.</param>
@@ -24,11 +26,11 @@ internal sealed record KnownProgram(string[] Names, int Port, string? Client = n
     ];
 
     /// <summary>Finds the program of a container. The image of a database may also run its tools, such as a backup.</summary>
-    /// <param name="image">The last part of the image's name.</param>
-    /// <param name="own">The command of the compose file.</param>
     /// <param name="standard">The command of the image.</param>
-    public static KnownProgram? Of(string image, IReadOnlyList<string> own, IReadOnlyList<string> standard)
+    public static KnownProgram? Of(ContainerSpec container, IReadOnlyList<string> standard)
     {
+        var image = container.Image!.Split('@')[0].Split('/')[^1].Split(':')[0];
+        string[] own = [.. container.Command ?? [], .. container.Args ?? []];
         var isStandard = own is [] or [['-', ..], ..];
         var words = (isStandard ? [.. standard, .. own] : own).SelectMany(text => text.Split()).Where(word => word.Length > 0).ToList();
 
