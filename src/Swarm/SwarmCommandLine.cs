@@ -9,6 +9,7 @@ using Swarm.Cli.OwnCommands.Sites;
 using Swarm.Cli.Sessions;
 using Swarm.Commands;
 using Swarm.Commands.Chaos;
+using Swarm.Commands.Consensus;
 using Swarm.Commands.Daemon;
 using Swarm.Commands.Labs;
 using Swarm.Commands.Machines;
@@ -68,6 +69,7 @@ internal static class SwarmCommandLine
                     {
                         Manual = () => Manuals.Of(command),
                         IsOfLab = command.Name is "lab" or "chaos",
+                        Values = words => command.Name is "lab" or "chaos" ? LabValues(words) : [],
                     }),
             ];
 
@@ -76,7 +78,22 @@ internal static class SwarmCommandLine
             {
                 IsExpected = e => e is LabException,
                 AdviseUnreachable = Advise,
+                IsEngineNamedFirst = connect is not null && NamesEngine(args),
             };
+
+        static bool NamesEngine(string[] args)
+        {
+            var options = new GlobalOptions();
+            options.Parse(args);
+            return (options.Host ?? options.Context) is not null;
+        }
+
+        static IEnumerable<string> LabValues(IReadOnlyList<string> words)
+        {
+            var cli = new CliContext(TextWriter.Null, TextWriter.Null, TimeProvider.System);
+            var host = Swarm.Lab.Lab.Names(Labs()).Count > 0 ? Labs() : LabHost.Default(cli.Time);
+            return new LabCandidates(new LabContext(cli, host), Build(cli).Root).After(words);
+        }
     }
 
     /// <summary>Runs a command that docker's client does not have.</summary>
@@ -207,6 +224,7 @@ internal static class SwarmCommandLine
             AuditCommand.Build(cli),
             RecoverCommand.Build(cli),
             LeaderCommands.Build(cli),
+            new RaftCommand(cli).Build(),
             PeerCommands.Build(cli),
             RebalanceCommand.Build(cli),
             CronCommands.Build(cli),

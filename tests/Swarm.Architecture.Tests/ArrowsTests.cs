@@ -52,7 +52,17 @@ public sealed class ArrowsTests
             .. Engine,
             "Swarm.Builder",
         ],
-        ["Swarm.Ui"] = [.. Client, "Swarm.Model", "Swarm.Store", "Swarm.Security", "Swarm.Rpc", "Swarm.Manager", "Swarm.Api"],
+        ["Swarm.Ui"] =
+        [
+            .. Client,
+            "Swarm.Model",
+            "Swarm.Linux",
+            "Swarm.Store",
+            "Swarm.Security",
+            "Swarm.Rpc",
+            "Swarm.Manager",
+            "Swarm.Api",
+        ],
         ["Swarm.BuildKit"] = [.. Client, "Swarm.Model", "Swarm.Linux", "Swarm.Registry", .. Engine, "Swarm.Builder", "Swarm.Api"],
         ["Swarm.Compose"] = [.. Client, "Swarm.Model", "Swarm.Linux", .. Engine],
         ["Swarm.Cli"] =

@@ -49,20 +49,22 @@ public sealed class LabFileTests
             Links = [new("m1", "w1", slow), new("w1", "m1", new LinkQuality { Corrupt = 0.5 })],
             Stacks = [new("shop", "/labs/compose.yaml")],
         };
-        var labels = new Dictionary<string, IReadOnlyDictionary<string, string>>
-        {
-            ["m1"] = new Dictionary<string, string>(),
-            ["w1"] = new Dictionary<string, string> { ["zone"] = "1" },
-        };
-        var text = YamlText.Of(LabFile.Of(lab, labels).ToYaml());
+        lab = lab.With(lab.Node("w2") with { Size = new(0.5, 512 << 20) });
+        var survey = Surveys.Of(lab);
+        var zone = new Dictionary<string, string?> { ["zone"] = "1" };
+        var nodes = survey
+            .Clusters[0]
+            .Nodes.Select(node => node.ID == "W1" ? node with { Spec = node.Spec! with { Labels = zone } } : node);
+        var text = YamlText.Of(LabFile.Of(survey.WithRecords([.. nodes])).ToYaml());
         var read = Read(text);
 
         Assert.Equal(text, YamlText.Of(read.ToYaml()));
         Assert.Equal(("demo", 256L << 20, true), (read.Name, read.DiskBytes, read.Clocks));
         Assert.Equal((false, true), (read.Offline, read.Internet));
-        Assert.True(Read(YamlText.Of(LabFile.Of(Records.Lab(), labels).ToYaml())).Offline);
+        Assert.True(Read(YamlText.Of(LabFile.Of(Surveys.Of(Records.Lab())).ToYaml())).Offline);
         Assert.Equal(["m1", "m3"], read.Managers);
         Assert.Equal(["w1", "w2"], read.Workers);
+        Assert.Equal(KeyValuePair.Create("w2", new NodeSize(0.5, 512 << 20)), Assert.Single(read.Sizes));
         Assert.Equal(lab.Ports.AsEnumerable(), read.Ports);
         Assert.Equal(lab.Folders.AsEnumerable(), read.Folders);
         Assert.Equal(lab.Images.AsEnumerable(), read.Images);

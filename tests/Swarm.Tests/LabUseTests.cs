@@ -53,6 +53,88 @@ public sealed class LabUseTests : IDisposable
     }
 
     [Fact]
+    public async Task Host_selects_its_lab_before_the_environment_does()
+    {
+        var (one, two) = (_folders.Host.Paths("one", "m1").DockerHost, _folders.Host.Paths("two", "m1").DockerHost);
+        Assert.Equal(0, await RunAsync($"use m2 -H {one}", two));
+        Assert.Equal($"export DOCKER_HOST={_folders.Host.Paths("one", "m2").DockerHost}", _output.ToString().Trim());
+    }
+
+    [Fact]
+    public async Task Lab_that_is_gone_is_not_replaced_by_another()
+    {
+        Assert.NotEqual(0, await RunAsync("status", _folders.Host.Paths("gone", "m1").DockerHost));
+        Assert.StartsWith("DOCKER_HOST points to lab gone", _error.ToString(), StringComparison.Ordinal);
+        Assert.Equal(0, await RunAsync("down gone"));
+        Assert.Equal(["one", "two"], new LabStore(_folders.Host).Names());
+    }
+
+    [Theory]
+    [InlineData("status one --lab two", "names several labs (one, two)")]
+    [InlineData("down one --lab two", "names several labs (one, two)")]
+    [InlineData("down one --all", "--all removes every lab")]
+    [InlineData("status -H unix:///run/other.sock", "is no node of a lab")]
+    [InlineData("up three -H unix:///run/other.sock", "this lab has none")]
+    [InlineData("up three --cpus w9=1", "--cpus names 'w9'")]
+    [InlineData("up three --memory 1m", "at least 128m")]
+    [InlineData("start w1", "use 'swarm lab restart w1'")]
+    [InlineData("down w1", "use 'swarm lab rm w1'")]
+    [InlineData("rm two", "use 'swarm lab down two'")]
+    [InlineData("partition m1,m2 m3", "write 'm1,m2 / m3' for 2 groups, or 'm1,m2,m3' for one")]
+    [InlineData("link --loss 1", "write 1% or 100%")]
+    public async Task Ambiguous_or_mistaken_line_is_refused_with_advice(string typed, string advice)
+    {
+        Assert.NotEqual(0, await RunAsync(typed));
+        Assert.Contains(advice, _error.ToString(), StringComparison.Ordinal);
+        Assert.Equal(["one", "two"], new LabStore(_folders.Host).Names());
+    }
+
+    [Theory]
+    [InlineData("lab unpause", "resume")]
+    [InlineData("lab list", "ls")]
+    [InlineData("lab disk-full", "fill")]
+    [InlineData("lab kill-daemon", "kill --daemon-only")]
+    public async Task Word_of_another_tool_leads_to_the_command(string typed, string meant)
+    {
+        Assert.NotEqual(0, await SwarmCommandLine.InvokeAsync(typed.Split(' '), (_, _) => Task.FromResult(0), _output, _error));
+        Assert.Contains($"(did you mean {meant}?)", _error.ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("lab down", "two")]
+    [InlineData("lab kill --lab", "two")]
+    [InlineData("lab kill --lab one m1", "w2")]
+    [InlineData("lab use", "m3")]
+    [InlineData("chaos fault", "power-cut")]
+    public void Completion_knows_labs_nodes_and_faults(string typed, string offered)
+    {
+        var cli = new CliContext(_output, _error, TimeProvider.System);
+        var candidates = new LabCandidates(new LabContext(cli, _folders.Host), SwarmCommandLine.Build(cli).Root);
+        Assert.Contains(offered, candidates.After(typed.Split(' ')));
+    }
+
+    [Fact]
+    public void Each_list_has_a_format()
+    {
+        var root = SwarmCommandLine.Build(new CliContext(_output, _error, TimeProvider.System)).Root;
+        var lists = Below(root).Where(command => command.Name is "ls" or "history" or "status" or "endpoints").ToList();
+        Assert.NotEmpty(lists);
+        Assert.All(lists, list => Assert.Contains(list.Options, option => option.Name == "--format"));
+
+        static IEnumerable<Command> Below(Command command) => command.Subcommands.SelectMany(Below).Append(command);
+    }
+
+    [Theory]
+    [InlineData("{{.Node}}:{{.Machine}}", 0, "m1:off\n")]
+    [InlineData("json", 0, "\"DaemonPID\":\"-\"")]
+    [InlineData("{{.Node", 1, "failed to parse template")]
+    public async Task Status_takes_a_format(string format, int status, string text)
+    {
+        Assert.Equal(status, await RunAsync($"status one --format {format}"));
+        Assert.Contains(text, $"{_output}{_error}", StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Newest_lab_is_current_until_another_is_selected()
     {
         var store = new LabStore(_folders.Host);
@@ -123,6 +205,12 @@ public sealed class LabUseTests : IDisposable
         return new Command("lab")
         {
             context.Name,
+            cli.Host,
+            LabLifeCommands.Start(context),
+            LabLifeCommands.Remove(context),
+            LabLifeCommands.Up(context),
+            LabNetworkCommands.Partition(context),
+            LabNetworkCommands.Link(context),
             LabViewCommands.Use(context),
             LabViewCommands.Status(context),
             LabLifeCommands.Down(context),

@@ -28,10 +28,11 @@ internal static class ChaosCommands
             new TestCommand(cli).Build(),
             new FaultCommand(cli).Build(),
             Run(cli),
-            Plan(cli),
-            SearchCommands.Suggest(cli),
+            cli.WithoutEngine(MergeCommand.Build(cli)),
+            cli.WithoutEngine(Plan(cli)),
+            cli.WithoutEngine(SearchCommands.Suggest(cli)),
             SearchCommands.Search(cli),
-            Client(cli),
+            cli.WithoutEngine(Client(cli)),
         };
 
     private static Command Run(CliContext cli)

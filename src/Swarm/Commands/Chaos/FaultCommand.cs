@@ -99,6 +99,7 @@ internal sealed class FaultCommand(CliContext cli)
         var request = Request(parsed, keys);
         var inputEnd = program.Length == 0 && request.Length is null ? InputEndAsync(cancellation) : null;
         string[] lab = parsed.GetValue(_labs.Name) is { } name ? [_labs.Name.Name, name] : [];
+        string[] engine = cli.NamedEngine(parsed) is { } host ? [cli.Host.Name, host] : [];
         if (inputEnd is not null && Linux.FileDescriptors.WaitUntilReadable(0, milliseconds: 0))
         {
             await Task.WhenAny(inputEnd, Task.Delay(ReadTime, cli.Time, CancellationToken.None));
@@ -107,7 +108,10 @@ internal sealed class FaultCommand(CliContext cli)
         string[] once = inputEnd is { IsCompleted: true } ? ["for=0s"] : [];
         string[] fault = [request.Kind, request.Target, .. keys, .. once];
         using var holder = Start(
-            new ProcessStartInfo("setsid", ["--fork", Environment.ProcessPath!, "chaos", "fault", _holder.Name, .. lab, .. fault])
+            new ProcessStartInfo(
+                "setsid",
+                ["--fork", Environment.ProcessPath!, "chaos", "fault", _holder.Name, .. lab, .. engine, .. fault]
+            )
             {
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,

@@ -1,4 +1,5 @@
 using Swarm.Chaos.Reports;
+using Swarm.Chaos.Scenarios;
 
 namespace Swarm.Commands.Chaos;
 
@@ -22,15 +23,19 @@ internal sealed class ReportFolder : IDisposable
 
     private string Saved => Beside("saved");
 
+    /// <summary>Returns NAME-SEED, or NAME-SEED-shard-K. The reports of all shards can then be copied into one directory.</summary>
+    public static string Of(string root, string scenario, long seed, Shard? shard) =>
+        ReportFiles.Folder(root, scenario, seed) + (shard is null ? "" : $"-shard-{shard.Number}");
+
     /// <summary>Takes NAME-SEED, or else NAME-SEED.2 and so on.</summary>
-    public static ReportFolder Claim(string root, string scenario, long seed)
+    public static ReportFolder Claim(string root, string scenario, long seed, Shard? shard = null)
     {
         Directory.CreateDirectory(root);
         for (var number = 1; ; number++)
         {
             try
             {
-                return new ReportFolder(ReportFiles.Folder(root, scenario, seed) + (number == 1 ? "" : $".{number}"));
+                return new ReportFolder(Of(root, scenario, seed, shard) + (number == 1 ? "" : $".{number}"));
             }
             catch (IOException e) when (e.HResult == Locked)
             {

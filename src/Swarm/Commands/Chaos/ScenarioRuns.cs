@@ -1,9 +1,6 @@
-using Swarm.Api.Client;
 using Swarm.Chaos;
 using Swarm.Chaos.Checkers;
-using Swarm.Chaos.Live;
 using Swarm.Chaos.Reports;
-using Swarm.Chaos.Running;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Timeline;
 using Swarm.Cli.OwnCommands;
@@ -11,38 +8,6 @@ using Swarm.Commands.Labs;
 using Swarm.Lab;
 
 namespace Swarm.Commands.Chaos;
-
-/// <summary>Options that all commands with chaos runs have.</summary>
-/// <param name="Reports">Directory for the reports.</param>
-/// <param name="Binary">Binary that the nodes run, or `null` for this program.</param>
-/// <param name="Images">Connects to the engine whose images the application may use.</param>
-/// <param name="IsLive">Whether containers in use may be broken.</param>
-/// <param name="AtOnce">Number of them that may be broken at the same time.</param>
-/// <param name="Hosts">Their engines.</param>
-internal sealed record RunSettings(
-    string Reports,
-    string? Lab,
-    bool Keep,
-    string? Binary,
-    ReportFormat Format,
-    Func<EngineClient> Images,
-    bool IsLive,
-    int AtOnce,
-    IReadOnlyList<string> Hosts
-)
-{
-    public bool Offline { get; init; }
-    public bool Internet { get; init; }
-    public int? Only { get; init; }
-    public bool FailsFast { get; init; }
-    public IReadOnlyList<string> MayExit { get; init; } = [];
-
-    /// <summary>Number of runs for each seed.</summary>
-    public int Repeats { get; init; } = 1;
-
-    /// <summary>The command with all its flags. `null` if the run writes its own.</summary>
-    public RepeatCommand? Repeat { get; init; }
-}
 
 /// <summary>Runs scenarios, and reports to the terminal and to files.</summary>
 internal sealed class ScenarioRuns(CliContext cli, RunSettings settings)
@@ -68,11 +33,17 @@ internal sealed class ScenarioRuns(CliContext cli, RunSettings settings)
 
         scenario = scenario with
         {
-            Only = settings.Only,
+            Choice = settings.Choice,
             FailsFast = scenario.FailsFast || settings.FailsFast,
             Stack = scenario.Stack is { } stack ? stack with { MayExit = [.. stack.MayExit, .. settings.MayExit] } : null,
         };
         CheckConsent(scenario, path);
+        if (settings.Jobs > 1)
+        {
+            // This refuses a timeline before any lab starts.
+            FaultPlan.Draw(scenario with { Choice = scenario.Choice with { Shard = new Shard(1, settings.Jobs) } }, scenario.Seed);
+        }
+
         await PrepareAsync(scenario, cancellation);
         Withdraw(scenario.Name, seeds.DefaultIfEmpty(scenario.Seed), path, "it has not begun");
         var worst = Verdict.Held;
@@ -109,43 +80,7 @@ internal sealed class ScenarioRuns(CliContext cli, RunSettings settings)
     public async Task<RunReport> RunOnceAsync(Scenario scenario, string path, long seed, Action<string> say, CancellationToken cancellation)
     {
         using var folder = ReportFolder.Claim(settings.Reports, scenario.Name, seed);
-        return await RunOnceAsync(scenario, path, seed, folder.Location, say, cancellation);
-    }
-
-    private async Task<RunReport> RunOnceAsync(
-        Scenario scenario,
-        string path,
-        long seed,
-        string folder,
-        Action<string> say,
-        CancellationToken cancellation
-    )
-    {
-        // This report stays if the process is killed.
-        ReportFiles.Replace(folder, Unfinished(scenario.Name, seed, path, "it has not ended"));
-        RunReport? partial = null;
-        try
-        {
-            var running = scenario.Running is null
-                ? RunInLabAsync(scenario, path, seed, folder, say, Keep, cancellation)
-                : RunLiveAsync(scenario, path, seed, say, cancellation);
-            var report = await running;
-            ReportFiles.Write(folder, report);
-            return report;
-        }
-        catch (Exception) when (cancellation.IsCancellationRequested)
-        {
-            ReportFiles.Write(folder, partial ?? Unfinished(scenario.Name, seed, path, RunReport.Interruption));
-            partial?.Write(settings.Format, cli.Out);
-            throw;
-        }
-        catch (Exception e)
-        {
-            ReportFiles.Write(folder, Unfinished(scenario.Name, seed, path, e.Message));
-            throw;
-        }
-
-        void Keep(RunReport seen) => partial = seen;
+        return await new SingleRun(cli, settings, scenario, path, seed, say).RunAsync(folder.Location, cancellation);
     }
 
     /// <summary>Writes the files of a report again, after later runs have replaced them. Returns the path of its page.</summary>
@@ -172,73 +107,11 @@ internal sealed class ScenarioRuns(CliContext cli, RunSettings settings)
     /// <summary>Replaces the reports that earlier runs with these seeds have left.</summary>
     private void Withdraw(string name, IEnumerable<long> seeds, string path, string reason)
     {
-        foreach (var seed in seeds.Where(seed => Directory.Exists(ReportFiles.Folder(settings.Reports, name, seed))))
+        var shard = settings.Choice.Shard;
+        foreach (var seed in seeds.Where(seed => Directory.Exists(ReportFolder.Of(settings.Reports, name, seed, shard))))
         {
-            using var folder = ReportFolder.Claim(settings.Reports, name, seed);
-            ReportFiles.Replace(folder.Location, Unfinished(name, seed, path, reason));
-        }
-    }
-
-    private RunReport Unfinished(string name, long seed, string path, string reason)
-    {
-        var report = RunReport.Unfinished(name, seed, path, reason, cli.Time.GetUtcNow());
-        return report with { Command = settings.Repeat?.For(seed, settings.Only) ?? report.Command };
-    }
-
-    private Task<RunReport> RunInLabAsync(
-        Scenario scenario,
-        string path,
-        long seed,
-        string folder,
-        Action<string> say,
-        Action<RunReport> interrupted,
-        CancellationToken cancellation
-    )
-    {
-        var run = new ChaosRun(
-            scenario,
-            seed,
-            new RunOptions
-            {
-                Host = LabHost.Default(cli.Time),
-                OwnLab = settings.Lab,
-                Sweeper = Environment.ProcessPath,
-                Binary = settings.Binary
-                    ?? Environment.ProcessPath
-                    ?? throw new RunException("cannot determine the path of this program: /proc is not mounted"),
-                Keep = settings.Keep,
-                Offline = settings.Offline,
-                Internet = settings.Internet,
-                ScenarioPath = path,
-                Images = settings.Images,
-                Say = say,
-                Repeat = settings.Repeat,
-                Interrupted = interrupted,
-                Logs = Path.Combine(folder, ReportFiles.Logs),
-                Folder = Path.Combine(folder, ReportFiles.Run),
-            },
-            cli.Time
-        );
-        return run.RunAsync(cancellation);
-    }
-
-    private async Task<RunReport> RunLiveAsync(
-        Scenario scenario,
-        string path,
-        long seed,
-        Action<string> say,
-        CancellationToken cancellation
-    )
-    {
-        List<EngineClient> engines = [.. settings.Hosts.Select(cli.Connect)];
-        try
-        {
-            var options = new LiveOptions(engines, settings.AtOnce, path, say) { Repeat = settings.Repeat };
-            return await new LiveRun(scenario, seed, options, cli.Time).RunAsync(cancellation);
-        }
-        finally
-        {
-            engines.ForEach(engine => engine.Dispose());
+            using var folder = ReportFolder.Claim(settings.Reports, name, seed, shard);
+            ReportFiles.Replace(folder.Location, settings.Unfinished(name, seed, path, reason, settings.Choice, cli.Time));
         }
     }
 
@@ -283,12 +156,11 @@ internal sealed class ScenarioRuns(CliContext cli, RunSettings settings)
         }
 
         await Progress.WriteLineAsync();
-        using var folder = ReportFolder.Claim(settings.Reports, scenario.Name, seed);
+        using var folder = ReportFolder.Claim(settings.Reports, scenario.Name, seed, scenario.Choice.Shard);
+        var run = new SingleRun(cli, settings, scenario, path, seed, Print);
         try
         {
-            var report = await new RepeatedRun(settings.Repeats, folder, Print).RunAsync(() =>
-                RunOnceAsync(scenario, path, seed, folder.Location, Print, cancellation)
-            );
+            var report = await (settings.Jobs > 1 ? InShardsAsync() : InOneLabAsync());
             report.Write(settings.Format, cli.Out);
             await Progress.WriteLineAsync($"report: {folder.Page}");
             return (
@@ -297,15 +169,40 @@ internal sealed class ScenarioRuns(CliContext cli, RunSettings settings)
                     + string.Concat(report.Findings.Where(f => f.Verdict != Verdict.Held).Select(f => $"; {f.Property}: {f.Summary}"))
             );
         }
+        catch (Exception) when (cancellation.IsCancellationRequested)
+        {
+            run.Seen?.Write(settings.Format, cli.Out);
+            throw;
+        }
         catch (RunException e)
         {
             await cli.Error.WriteLineAsync(e.Message);
             if (settings.Format != ReportFormat.Text)
             {
-                Unfinished(scenario.Name, seed, path, e.Message).Write(settings.Format, cli.Out);
+                run.Unfinished(e.Message).Write(settings.Format, cli.Out);
             }
 
             return (Verdict.Unknown, $"{scenario.Name, -24} seed {seed, -5} could not run: {e.Message}");
+        }
+
+        async Task<RunReport> InOneLabAsync()
+        {
+            var report = await new RepeatedRun(settings.Repeats, folder, Print).RunAsync(() => run.RunAsync(folder.Location, cancellation));
+            return settings.Repeats > 1 ? report : await run.CheckRepeatAsync(report, folder.Location, cancellation);
+        }
+
+        async Task<RunReport> InShardsAsync()
+        {
+            ReportFiles.Replace(folder.Location, run.Unfinished("it has not ended"));
+            var merged = await new ParallelShards(cli, settings, scenario, path, seed, Print).RunAsync(cancellation);
+            ReportFiles.Write(folder.Location, merged);
+            if (cancellation.IsCancellationRequested)
+            {
+                merged.Write(settings.Format, cli.Out);
+                cancellation.ThrowIfCancellationRequested();
+            }
+
+            return merged;
         }
     }
 

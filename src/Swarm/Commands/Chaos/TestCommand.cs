@@ -6,7 +6,6 @@ using Swarm.Chaos.Reports;
 using Swarm.Chaos.Scenarios;
 using Swarm.Chaos.Searching;
 using Swarm.Chaos.Stores;
-using Swarm.Chaos.Yaml;
 using Swarm.Cli.OwnCommands;
 using Swarm.Compose;
 
@@ -36,6 +35,11 @@ internal sealed class TestCommand(CliContext cli)
         Description = "Time that a recovery may take (default: 40s plus the restart delay and the first health check)",
         HelpName = "duration",
     };
+    private readonly Option<string?> _steady = new("--steady")
+    {
+        Description = "Minimum length of the baseline, and of the period that proves a recovery (default 1s)",
+        HelpName = "duration",
+    };
     private readonly Option<string[]> _images = new("--images")
     {
         Description = "Archive of 'swarm save' with images of the stack",
@@ -58,6 +62,7 @@ internal sealed class TestCommand(CliContext cli)
             _during,
             _grace,
             _converge,
+            _steady,
             _updateTo,
             _images,
         };
@@ -66,35 +71,25 @@ internal sealed class TestCommand(CliContext cli)
         );
     }
 
-    private static TimeSpan? Duration(ParseResult parsed, Option<string?> option)
-    {
-        if (parsed.GetValue(option) is not { } text)
-        {
-            return null;
-        }
-
-        return Units.Duration(text)
-            ?? throw new CommandException($"{option.Name} must be {Units.ADuration}, not '{text}'", CliContext.UsageError);
-    }
-
     private async Task<Verdict> RunAsync(ParseResult parsed, TrailingCommand trailing, CancellationToken cancellation)
     {
         var (files, command) = trailing.Read(parsed);
         var tests = new TestSpec(
             CommandSpec.Parse(command, null, Environment.CurrentDirectory),
             parsed.GetValue(_during),
-            Duration(parsed, _grace)
+            RunFlags.Duration(parsed, _grace)
         )
         {
-            Patience = Duration(parsed, _converge) ?? Patience,
+            Patience = RunFlags.Duration(parsed, _converge) ?? Patience,
         };
         var scenario = await SuggestAsync(parsed, files, cancellation);
-        var converge = Duration(parsed, _converge) ?? scenario.Converge;
+        var converge = RunFlags.Duration(parsed, _converge) ?? scenario.Converge;
         scenario = scenario with
         {
             Story = $"{tests.Command} must pass while {scenario.Stack!.File} goes through {Plural.Of(scenario.Faults.Count, "fault")}.",
             Seed = parsed.GetValue(_seed) ?? scenario.Seed,
             Converge = converge,
+            Steady = RunFlags.Duration(parsed, _steady) is { Ticks: > 0 } steady ? steady : scenario.Steady,
             FailsFast = false,
             Stack = scenario.Stack with
             {
@@ -105,7 +100,7 @@ internal sealed class TestCommand(CliContext cli)
                 Images = [.. (parsed.GetValue(_images) ?? []).Select(Path.GetFullPath)],
             },
         };
-        var flags = _flags.Repeated(parsed, _during, _grace, _converge, _updateTo, _images);
+        var flags = _flags.Repeated(parsed, _during, _grace, _converge, _steady, _updateTo, _images);
         var runs = _flags.Read(parsed, new RepeatCommand(["test", .. files], [.. flags, "--", .. command]));
         return await runs.RunAsync(scenario, files[0], [], cancellation);
     }

@@ -31,14 +31,15 @@ internal static class LabCommands
             LabLifeCommands.Stop(context),
             LabLifeCommands.Start(context),
             LabLifeCommands.Down(context),
-            LabFileCommands.Save(context)
+            LabFileCommands.Save(context),
+            LabSnapshotCommands.Build(context)
         );
         command.AddSection(
             "Inspection Commands",
             LabViewCommands.List(context),
             LabViewCommands.Status(context),
             LabViewCommands.Endpoints(context),
-            LabViewCommands.Logs(context),
+            new LabLogsCommand(context).Build(),
             LabViewCommands.Shell(context, passThrough)
         );
         command.AddSection(
@@ -52,9 +53,7 @@ internal static class LabCommands
             "Node Faults",
             Kill(context),
             Restart(context),
-            OnNodes(context, "pause", "Freeze all processes of nodes, as if the machines hang", (lab, nodes, c) =>
-                lab.PauseAsync(nodes, c)
-            ),
+            Fault(context, "pause", "Freeze all processes of nodes, as if the machines hang", (lab, nodes, c) => lab.PauseAsync(nodes, c)),
             OnNodes(context, "resume", "Resume paused nodes", (lab, nodes, c) => lab.ResumeAsync(nodes, c)),
             LabDiskCommands.Squeeze(context),
             LabDiskCommands.Clock(context)
@@ -103,14 +102,14 @@ internal static class LabCommands
         var nodes = (Argument<string[]>)command.Arguments[0];
         return context.Local(command, async (parsed, cancellation) =>
         {
-            var lab = context.Open(parsed);
+            var lab = context.OpenFor(parsed, parsed.GetRequiredValue(nodes), forLab: "stop");
+            await new QuorumWarning(context, lab).BeforeLossAsync(parsed.GetRequiredValue(nodes), cancellation);
             await lab.KillAsync(parsed.GetRequiredValue(nodes), parsed.GetValue(daemonOnly), cancellation);
             foreach (var node in parsed.GetRequiredValue(nodes).Distinct())
             {
                 context.Progress(parsed.GetValue(daemonOnly) ? $"the daemon of {node} is killed" : $"{node} is off");
             }
 
-            await LostMajority.WarnAsync(context, lab, cancellation);
             return 0;
         });
     }
@@ -127,7 +126,9 @@ internal static class LabCommands
         var nodes = (Argument<string[]>)command.Arguments[0];
         return context.Local(command, async (parsed, cancellation) =>
         {
-            await context.Open(parsed).RestartAsync(parsed.GetRequiredValue(nodes), cancellation, parsed.GetValue(binary));
+            var lab = context.OpenFor(parsed, parsed.GetRequiredValue(nodes), forLab: "start");
+            await new QuorumWarning(context, lab).BeforeRestartAsync(parsed.GetRequiredValue(nodes), cancellation);
+            await lab.RestartAsync(parsed.GetRequiredValue(nodes), cancellation, parsed.GetValue(binary));
             foreach (var node in parsed.GetRequiredValue(nodes).Distinct())
             {
                 context.Progress($"{node} is on, with a new daemon");
@@ -137,7 +138,19 @@ internal static class LabCommands
         });
     }
 
-    /// <summary>Builds a command that acts on one or more nodes. It warns if the managers that still run are no majority.</summary>
+    /// <summary>Builds a command after which its nodes cannot vote. It first warns if that ends the quorum.</summary>
+    public static Command Fault(
+        LabContext context,
+        string name,
+        string description,
+        Func<Swarm.Lab.Lab, string[], CancellationToken, Task> action
+    ) => OnNodes(context, name, description, async (lab, nodes, cancellation) =>
+        {
+            await new QuorumWarning(context, lab).BeforeLossAsync(nodes, cancellation);
+            await action(lab, nodes, cancellation);
+        });
+
+    /// <summary>Builds a command that acts on one or more nodes.</summary>
     /// <param name="action">If null, the caller sets the action.</param>
     public static Command OnNodes(
         LabContext context,
@@ -150,9 +163,7 @@ internal static class LabCommands
         var command = new Command(name, description) { nodes };
         return action is null ? command : context.Local(command, async (parsed, cancellation) =>
             {
-                var lab = context.Open(parsed);
-                await action(lab, parsed.GetRequiredValue(nodes), cancellation);
-                await LostMajority.WarnAsync(context, lab, cancellation);
+                await action(context.Open(parsed), parsed.GetRequiredValue(nodes), cancellation);
                 return 0;
             });
     }

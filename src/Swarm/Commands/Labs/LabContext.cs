@@ -6,8 +6,8 @@ using Swarm.Lab.Processes;
 namespace Swarm.Commands.Labs;
 
 /// <summary>
-/// Selects the lab that a command works on: the one given by --lab, that of DOCKER_HOST, or the current one, which is the one
-/// that was created or selected last.
+/// Selects the lab that a command works on: the one that its command line names, that of DOCKER_HOST, or the current one, which
+/// is the one that was created or selected last.
 /// </summary>
 internal sealed class LabContext(CliContext cli, LabHost host)
 {
@@ -47,14 +47,14 @@ internal sealed class LabContext(CliContext cli, LabHost host)
     public Command Local(Command command, Func<ParseResult, CancellationToken, Task<int>> action) =>
         Cli.Local(command, async (parsed, cancellation) =>
         {
-            if (SudoLabs.Answer(this, parsed) is { } answer)
+            if (await SudoLabs.AnswerAsync(this, parsed, cancellation) is { } answer)
             {
                 await Cli.Out.WriteLineAsync(answer);
                 return 0;
             }
 
-            // The files that these two write are the user's own.
-            if (command.Name is not ("save" or "shell"))
+            // The files that these write are the user's own.
+            if (command.Name is not ("save" or "shell" or "logs"))
             {
                 Linux.CreationMask.Reset();
             }
@@ -79,43 +79,124 @@ internal sealed class LabContext(CliContext cli, LabHost host)
 
     public Swarm.Lab.Lab Open(ParseResult parsed) => Swarm.Lab.Lab.Open(Host, Choose(parsed));
 
+    /// <summary>Opens the lab that an argument names, or else the selected one.</summary>
+    /// <param name="forNode">The command that does the same to a node.</param>
+    public Swarm.Lab.Lab OpenNamed(ParseResult parsed, string? argument, string? forNode = null)
+    {
+        RefuseNode(parsed, argument, forNode);
+        return Swarm.Lab.Lab.Open(Host, Choose(parsed, argument));
+    }
+
+    /// <summary>Opens the selected lab for a command on some of its nodes.</summary>
+    /// <param name="forLab">The command that does the same to a whole lab.</param>
+    public Swarm.Lab.Lab OpenFor(ParseResult parsed, IEnumerable<string> nodes, string forLab)
+    {
+        var lab = Open(parsed);
+        if (nodes.FirstOrDefault(name => IsLab(name) && !HasNode(lab.Name, name)) is { } mistaken)
+        {
+            throw new LabException($"{mistaken} is a lab, and not a node: use 'swarm lab {forLab} {mistaken}'");
+        }
+
+        return lab;
+    }
+
     /// <summary>Opens the lab that LAB or LAB/NODE names, or the selected lab if the text names one of its nodes.</summary>
     public (Swarm.Lab.Lab Lab, string? Node) OpenNode(ParseResult parsed, string? text)
     {
         if (text?.Split('/') is [var lab, var node])
         {
-            return (Swarm.Lab.Lab.Open(Host, lab), node);
+            return (OpenNamed(parsed, lab), node);
         }
 
-        return text is not null && parsed.GetValue(Name) is null && Swarm.Lab.Lab.Names(Host).Contains(text)
-            ? (Swarm.Lab.Lab.Open(Host, text), null)
-            : (Open(parsed), text);
+        if (text is null || !IsLab(text))
+        {
+            return (Open(parsed), text);
+        }
+
+        var isNode = Selected(parsed) is { } selected && HasNode(selected, text);
+        if (isNode && Named(parsed) is null)
+        {
+            throw new LabException($"{text} is both a lab and a node of lab {Selected(parsed)}: write LAB/NODE, or --lab {text}");
+        }
+
+        return isNode ? (Open(parsed), text) : (OpenNamed(parsed, text), null);
     }
 
-    /// <param name="named">Name of the lab as an argument.</param>
-    public string Choose(ParseResult parsed, string? named = null) => named ?? parsed.GetValue(Name) ?? OfDockerHost() ?? Current(parsed);
-
-    /// <summary>Returns the name given by --lab or the only lab. `down` deletes, so it never guesses.</summary>
-    public string ChooseForRemoval(ParseResult parsed) => parsed.GetValue(Name) ?? Only();
-
-    public string? OfDockerHost()
+    /// <exception cref="LabException">The argument is no lab, but a node of the selected one.</exception>
+    public void RefuseNode(ParseResult parsed, string? argument, string? forNode)
     {
-        var node = Path.GetFileName(Path.GetDirectoryName(DockerHost));
-        return string.IsNullOrEmpty(node)
-            ? null
-            : Swarm.Lab.Lab.Names(Host).FirstOrDefault(lab => Host.Paths(lab, node).DockerHost == DockerHost);
+        if (argument is not null && !IsLab(argument) && Selected(parsed) is { } lab && HasNode(lab, argument))
+        {
+            var advice = forNode is null ? "" : $": use 'swarm lab {forNode} {argument}'";
+            throw new LabException($"{argument} is a node of lab {lab}, and not a lab{advice}");
+        }
     }
 
-    /// <summary>A script whose `lab up` has failed must not continue by breaking the nodes of another lab.</summary>
+    /// <param name="argument">Name of the lab as an argument.</param>
+    public string Choose(ParseResult parsed, string? argument = null) => Named(parsed, argument) ?? OfDockerHost() ?? Current(parsed);
+
+    /// <summary>Returns the lab that the command line names, or the only one. `down` deletes, so it never guesses.</summary>
+    public string ChooseForRemoval(ParseResult parsed) => Named(parsed) ?? Only();
+
+    /// <summary>Returns the lab that an argument, --lab, --host or --context names, or <c>null</c>.</summary>
+    /// <exception cref="LabException">They name different labs, or an engine that is in none.</exception>
+    public string? Named(ParseResult parsed, string? argument = null)
+    {
+        string?[] names = [argument, parsed.GetValue(Name), OfNamedEngine(parsed)];
+        return names.OfType<string>().Distinct().ToList() switch
+        {
+            [] => null,
+            [var only] => only,
+            var several => throw new LabException($"the command names several labs ({string.Join(", ", several)}): name only one"),
+        };
+    }
+
+    public string? OfDockerHost() => LabOf(DockerHost) is { } lab && IsLab(lab) ? lab : null;
+
+    /// <summary>Prints a line, and then what the user should repair in the lab.</summary>
+    public async Task ReportAsync(Swarm.Lab.Lab lab, string line, CancellationToken cancellation)
+    {
+        Progress(line);
+        foreach (var remark in (await lab.SurveyAsync(cancellation)).Remarks())
+        {
+            Progress(remark);
+        }
+    }
+
+    /// <summary>For `up` and `load`, the engine is the source of images.</summary>
+    private string? OfNamedEngine(ParseResult parsed) =>
+        (parsed.CommandResult.Command.Name, Cli.NamedEngine(parsed)) switch
+        {
+            ("up" or "load", _) or (_, null) => null,
+            (_, var engine) => LabOf(engine) ?? throw new LabException("the engine of --host or --context is no node of a lab: use --lab"),
+        };
+
+    /// <summary>Returns the lab in whose directory a socket is. It may no longer exist.</summary>
+    private string? LabOf(string? engine) =>
+        engine?.Split('/') is [.., var lab, var node, _] && Host.Paths(lab, node).DockerHost == engine ? lab : null;
+
+    private bool IsLab(string name) => Swarm.Lab.Lab.Names(Host).Contains(name);
+
+    private bool HasNode(string lab, string name) =>
+        IsLab(lab) && Swarm.Lab.Lab.Open(Host, lab).Record.Nodes.Any(node => node.Name == name);
+
+    private string? Selected(ParseResult parsed) => Named(parsed) ?? OfDockerHost() ?? Swarm.Lab.Lab.Current(Host);
+
+    /// <summary>A script whose lab has failed or is gone must not continue by breaking the nodes of another lab.</summary>
     private string Current(ParseResult parsed)
     {
         var current = Swarm.Lab.Lab.Current(Host) ?? throw new LabException("no lab found: create one with 'swarm lab up'");
-        if (DockerHost == NoLab && !PrintsSetting(parsed.CommandResult.Command))
+        return DockerHost switch
         {
-            throw new LabException("no lab is selected, because the last 'swarm lab up' or 'use' failed: repeat it, or pass --lab");
-        }
-
-        return current;
+            _ when PrintsSetting(parsed.CommandResult.Command) => current,
+            NoLab => throw new LabException(
+                "no lab is selected, because the last 'swarm lab up' or 'use' failed: repeat it, or pass --lab"
+            ),
+            _ when LabOf(DockerHost) is { } gone => throw new LabException(
+                $"DOCKER_HOST points to lab {gone}, which no longer exists: run eval \"$(swarm lab use {current})\", or pass --lab"
+            ),
+            _ => current,
+        };
     }
 
     private string Only()

@@ -20,15 +20,23 @@ internal static class LabDiskCommands
 
     public static IEnumerable<Command> OfDisks(LabContext context) =>
         [
-            LabCommands.OnNodes(context, "powercut", "Power off nodes and lose data that was not fsynced", (lab, nodes, c) =>
+            LabCommands.Fault(context, "powercut", "Power off nodes and lose data that was not fsynced", (lab, nodes, c) =>
                 lab.PowerCutAsync(nodes, c)
             ),
-            OnEach(context, "fill", "Fill the disks of nodes", (lab, node, c) => lab.FillDiskAsync(node, c)),
-            OnEach(context, "free", "Free the disks that 'fill' filled", (lab, node, c) => lab.FreeDiskAsync(node, c)),
-            OnEach(context, "break", "Fail all disk writes of nodes until they are restarted", (lab, node, c) =>
-                lab.BreakDiskAsync(node, c)
+            LabCommands.Fault(context, "fill", "Fill the disks of nodes", OnEach((lab, node, c) => lab.FillDiskAsync(node, c))),
+            LabCommands.OnNodes(context, "free", "Free the disks that 'fill' filled", OnEach((lab, node, c) => lab.FreeDiskAsync(node, c))),
+            LabCommands.Fault(
+                context,
+                "break",
+                "Fail all disk writes of nodes until they are restarted",
+                OnEach((lab, node, c) => lab.BreakDiskAsync(node, c))
             ),
-            OnEach(context, "wipe", "Power off nodes and erase their disks", (lab, node, c) => lab.WipeDiskAsync(node, c)),
+            LabCommands.Fault(
+                context,
+                "wipe",
+                "Power off nodes and erase their disks",
+                OnEach((lab, node, c) => lab.WipeDiskAsync(node, c))
+            ),
             Rejoin(context),
             Throttle(context),
         ];
@@ -38,10 +46,14 @@ internal static class LabDiskCommands
         var node = new Argument<string>("NODE");
         var busybox = LabLifeCommands.Busybox();
         return context.Local(
-            new Command("rejoin", "Join a wiped node to the cluster again") { node, busybox },
+            new Command("rejoin", "Switch on and join a node that was wiped or has left, and replace its old record") { node, busybox },
             async (parsed, cancellation) =>
             {
-                await context.Open(parsed).RejoinAsync(parsed.GetRequiredValue(node), parsed.GetValue(busybox), cancellation);
+                var (lab, name) = (context.Open(parsed), parsed.GetRequiredValue(node));
+                await lab.RejoinAsync(name, parsed.GetValue(busybox), cancellation);
+                context.Progress(
+                    $"{name} is a {LabViewCommands.RoleName((await lab.SurveyAsync(cancellation)).RoleOf(name))} of the cluster"
+                );
                 return 0;
             }
         );
@@ -52,7 +64,9 @@ internal static class LabDiskCommands
         var node = new Argument<string>("NODE");
         return context.Local(new Command("move", "Restart a node with a new address") { node }, async (parsed, cancellation) =>
         {
-            var address = await context.Open(parsed).MoveAsync(parsed.GetRequiredValue(node), cancellation);
+            var lab = context.Open(parsed);
+            await new QuorumWarning(context, lab).BeforeRestartAsync([parsed.GetRequiredValue(node)], cancellation);
+            var address = await lab.MoveAsync(parsed.GetRequiredValue(node), cancellation);
             await context.Cli.Out.WriteLineAsync(address.ToString());
             return 0;
         });
@@ -112,16 +126,15 @@ internal static class LabDiskCommands
         });
     }
 
-    private static Command OnEach(
-        LabContext context,
-        string name,
-        string description,
+    private static Func<Swarm.Lab.Lab, string[], CancellationToken, Task> OnEach(
         Func<Swarm.Lab.Lab, string, CancellationToken, Task> action
-    ) => LabCommands.OnNodes(context, name, description, async (lab, nodes, cancellation) =>
+    ) =>
+        async (lab, nodes, cancellation) =>
         {
-            foreach (var node in nodes)
+            // A mistyped name must not end the command halfway.
+            foreach (var node in Array.ConvertAll(nodes, lab.Record.Node))
             {
-                await action(lab, node, cancellation);
+                await action(lab, node.Name, cancellation);
             }
-        });
+        };
 }

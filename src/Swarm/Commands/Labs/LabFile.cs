@@ -3,6 +3,7 @@ using Swarm.Compose;
 using Swarm.Compose.Tree;
 using Swarm.Engine.Configuration;
 using Swarm.Lab;
+using Swarm.Lab.Members;
 using Swarm.Lab.Network;
 using Swarm.Lab.State;
 
@@ -20,6 +21,8 @@ internal sealed record LabFile
     public string? Name { get; init; }
     public IReadOnlyList<string> Managers { get; init; } = Names('m', 3);
     public IReadOnlyList<string> Workers { get; init; } = Names('w', 2);
+    public bool Unjoined { get; init; }
+    public IReadOnlyDictionary<string, NodeSize> Sizes { get; init; } = new Dictionary<string, NodeSize>();
     public long? DiskBytes { get; init; }
     public bool SeparateDisks { get; init; }
     public bool Clocks { get; init; }
@@ -55,6 +58,8 @@ internal sealed record LabFile
             Name = Parse(root, "name", LabName.Lab),
             Managers = NodesOf(root, "managers", 'm', 1) ?? Names('m', 3),
             Workers = NodesOf(root, "workers", 'w', 0) ?? Names('w', 2),
+            Unjoined = root.Flag("unjoined") ?? false,
+            Sizes = (root.Map("sizes")?.Entries() ?? []).ToDictionary(node => node.Name, node => SizeOf(node.Section)),
             DiskBytes = root.Bytes("disk"),
             SeparateDisks = root.Flag("separate-disks") ?? false,
             Clocks = root.Flag("clocks") ?? false,
@@ -82,13 +87,21 @@ internal sealed record LabFile
         return file;
     }
 
-    /// <param name="labels">Labels of the nodes in the cluster.</param>
-    public static LabFile Of(LabRecord lab, IReadOnlyDictionary<string, IReadOnlyDictionary<string, string>> labels) =>
-        new()
+    /// <summary>Describes a lab with the roles and labels that its nodes have now. A node outside its cluster becomes a worker.</summary>
+    public static LabFile Of(LabSurvey survey)
+    {
+        var lab = survey.Lab;
+        var roles = lab.Nodes.ToLookup(
+            node => (survey.IsUnjoined ? node.Role : survey.RoleOf(node.Name)) == LabRole.Manager,
+            node => node.Name
+        );
+        return new()
         {
             Name = lab.Name,
-            Managers = [.. lab.Nodes.Where(n => n.Role == LabRole.Manager).Select(n => n.Name)],
-            Workers = [.. lab.Nodes.Where(n => n.Role == LabRole.Worker).Select(n => n.Name)],
+            Managers = [.. roles[true]],
+            Workers = [.. roles[false]],
+            Unjoined = survey.IsUnjoined,
+            Sizes = lab.Nodes.Where(n => n.Size is not null).ToDictionary(n => n.Name, n => n.Size!),
             DiskBytes = lab.DiskBytes,
             SeparateDisks = lab.SeparateDisks,
             Clocks = lab.ClockLibrary is not null,
@@ -98,10 +111,14 @@ internal sealed record LabFile
             Ports = lab.Ports,
             Folders = lab.Folders,
             Images = lab.Images,
-            Labels = labels.Where(node => node.Value.Count > 0).ToDictionary(),
+            Labels = lab.Nodes.Select(node => (node.Name, Labels: LabelsOf(node.Name))).Where(node => node.Labels.Count > 0).ToDictionary(),
             Links = LinksOf(lab),
-            Stacks = lab.Stacks,
+            Stacks = survey.IsUnjoined ? [] : lab.Stacks,
         };
+
+        IReadOnlyDictionary<string, string> LabelsOf(string node) =>
+            survey.MemberOf(node)?.Spec?.Labels?.ToDictionary(label => label.Key, label => label.Value ?? "") ?? [];
+    }
 
     /// <summary>Returns the file as YAML, without the settings that have their default.</summary>
     public ComposeMap ToYaml()
@@ -111,6 +128,8 @@ internal sealed record LabFile
             ("name", Name is null ? null : Text(Name)),
             ("managers", NodesText(Managers, 'm')),
             ("workers", NodesText(Workers, 'w')),
+            ("unjoined", Unjoined ? Plain("true") : null),
+            ("sizes", Sizes.Count == 0 ? null : Map([.. Sizes.Select(node => (node.Key, (ComposeValue?)NodeSizeText(node.Value)))])),
             ("disk", DiskBytes is { } bytes ? Plain(SizeText(bytes)) : null),
             ("separate-disks", SeparateDisks ? Plain("true") : null),
             ("clocks", Clocks ? Plain("true") : null),
@@ -127,6 +146,9 @@ internal sealed record LabFile
 
         ComposeValue? NodesText(IReadOnlyList<string> names, char letter) =>
             names.SequenceEqual(Names(letter, names.Count)) ? Plain(names.Count.ToString(CultureInfo.InvariantCulture)) : List(names);
+
+        ComposeMap NodeSizeText(NodeSize size) =>
+            Map([("cpus", Share(size.Cpus ?? 0)), ("memory", size.MemoryBytes is { } memory ? Plain(SizeText(memory)) : null)]);
 
         ComposeValue LinksText(LabFileLinks links) =>
             Map([
@@ -191,6 +213,13 @@ internal sealed record LabFile
             var names => [.. names.Select(name => Checked(root, key, () => LabName.Node(name)))],
         };
 
+    private static NodeSize SizeOf(Section size)
+    {
+        var (cpus, memory) = (size.Text("cpus"), size.Text("memory"));
+        size.End();
+        return Checked(size, "", () => NodeSize.Parse(cpus, memory)) ?? throw size.Error("a size needs cpus or memory");
+    }
+
     private static LabFileLinks LinksOf(Section links)
     {
         var edges = Cut.Parse(ParseAll(links, "between", text => text));
@@ -219,6 +248,12 @@ internal sealed record LabFile
     private static void CheckNodes(Section root, LabFile file)
     {
         var nodes = file.Managers.Concat(file.Workers).ToHashSet();
+        if (file.Unjoined && file.Labels.Count + file.Stacks.Count > 0)
+        {
+            throw root.Error("unjoined", "labels and stacks need a cluster");
+        }
+
+        Check("sizes", file.Sizes.Keys);
         Check("labels", file.Labels.Keys);
         Check("binaries", file.Binaries.Keys);
         Check("links", file.Links.SelectMany(links => links.Edges).SelectMany(edge => new[] { edge.From, edge.To }));

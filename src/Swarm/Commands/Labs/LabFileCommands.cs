@@ -1,14 +1,15 @@
 using System.CommandLine;
 using System.Text;
 using Swarm.Api.Client;
+using Swarm.Cli.Stacks;
 using Swarm.Compose;
 using Swarm.Compose.Conversion;
 using Swarm.Compose.Deployment;
 using Swarm.Compose.Loading;
 using Swarm.Compose.Tree;
 using Swarm.Lab;
-using Swarm.Lab.Demo;
 using Swarm.Lab.Images;
+using Swarm.Lab.Members;
 using Swarm.Lab.State;
 using Swarm.Linux;
 
@@ -17,9 +18,6 @@ namespace Swarm.Commands.Labs;
 /// <summary>`swarm lab save`, and what `swarm lab up --file` adds to a new lab: images, labels, links and stacks.</summary>
 internal static class LabFileCommands
 {
-    /// <summary>Time within which a manager of a running cluster answers.</summary>
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(30);
-
     public static Command Save(LabContext context)
     {
         var name = new Argument<string?>("NAME") { Arity = ArgumentArity.ZeroOrOne };
@@ -32,9 +30,14 @@ internal static class LabFileCommands
             new Command("save", "Describe a lab in a file for 'swarm lab up --file'") { name, output },
             async (parsed, cancellation) =>
             {
-                var lab = Swarm.Lab.Lab.Open(context.Host, context.Choose(parsed, parsed.GetValue(name)));
-                var labels = await OnManagersAsync(lab, context.Cli.Time, "reading the labels of the nodes", LabelsAsync, cancellation);
-                var text = YamlText.Of(LabFile.Of(lab.Record, labels).ToYaml());
+                var lab = context.OpenNamed(parsed, parsed.GetValue(name));
+                var survey = await lab.SurveyAsync(cancellation);
+                if (!survey.IsUnjoined)
+                {
+                    await SayOtherStacksAsync(context, survey.OnlyCluster(), survey.Lab, cancellation);
+                }
+
+                var text = YamlText.Of(LabFile.Of(survey).ToYaml());
                 if (parsed.GetValue(output) is { } path)
                 {
                     const UnixFileMode readable =
@@ -79,14 +82,10 @@ internal static class LabFileCommands
                 context.Progress($"{image} is loaded");
             }
 
-            if (file.Labels.Count > 0)
+            if (file.Labels.Count + stacks.Count > 0)
             {
-                await OnManagersAsync(lab, context.Cli.Time, "labelling the nodes", (c, t) => LabelAsync(c, file.Labels, t), cancellation);
-            }
-
-            foreach (var stack in stacks)
-            {
-                await DeployAsync(context, lab, stack, cancellation);
+                var images = new LabImages(lab, context.Progress) { Bases = LabImageCommands.Engines(context, parsed) };
+                await FillClusterAsync(context, lab, images, file, stacks, cancellation);
             }
 
             await lab.RecordContentAsync([], file.Stacks, cancellation);
@@ -118,14 +117,56 @@ internal static class LabFileCommands
             )
         );
 
-    private static async Task DeployAsync(LabContext context, Swarm.Lab.Lab lab, Stack stack, CancellationToken cancellation)
+    /// <summary>All stacks are deployed before the first is awaited, because one may need another.</summary>
+    private static async Task FillClusterAsync(
+        LabContext context,
+        Swarm.Lab.Lab lab,
+        LabImages images,
+        LabFile file,
+        List<Stack> stacks,
+        CancellationToken cancellation
+    )
+    {
+        var survey = await lab.SurveyAsync(cancellation);
+        var cluster = survey.OnlyCluster();
+        foreach (var (node, labels) in file.Labels)
+        {
+            var (id, own) = (survey.AnswerOf(node).Id!, labels.ToDictionary(pair => pair.Key, string? (pair) => pair.Value));
+            await cluster.AskAsync(client => client.ChangeNodeAsync(id, spec => spec with { Labels = own }, cancellation), cancellation);
+        }
+
+        using var manager = lab.Connect(cluster.Managers[0]);
+        List<(string Stack, DeployResult Result)> deployments = [];
+        foreach (var stack in stacks)
+        {
+            deployments.Add((stack.Name, await DeployAsync(context, images, manager, stack, cancellation)));
+        }
+
+        foreach (var (stack, result) in deployments)
+        {
+            if (
+                result.Recorded is { } recorded
+                && !await StackWait.CompletesAsync(manager.Endpoint, stack, recorded, context.Cli.Time, cancellation)
+            )
+            {
+                throw new LabException($"stack {stack} does not run. To inspect its lab, add --keep-on-failure");
+            }
+        }
+    }
+
+    private static async Task<DeployResult> DeployAsync(
+        LabContext context,
+        LabImages images,
+        EngineClient manager,
+        Stack stack,
+        CancellationToken cancellation
+    )
     {
         foreach (var warning in stack.Warnings)
         {
             context.Progress(warning);
         }
 
-        var images = new LabImages(lab, context.Progress);
         foreach (var build in stack.Builds)
         {
             if (!await images.HasAsync(build.Image, cancellation))
@@ -136,65 +177,18 @@ internal static class LabFileCommands
 
         // A registry must not replace an image that was loaded or built. Nodes pull the others.
         var options = new DeployOptions(Prune: false, ResolveImage.Never, static _ => null, WithRegistryAuth: false);
-        using var client = lab.Connect(lab.Running()[0]);
-        await new StackDeployment(client, stack, options, context.Progress, context.Progress).DeployAsync(cancellation);
+        return await new StackDeployment(manager, stack, options, context.Progress, context.Progress).DeployAsync(cancellation);
     }
 
-    /// <summary>Sends requests to the running managers until one succeeds.</summary>
-    private static async Task<T> OnManagersAsync<T>(
-        Swarm.Lab.Lab lab,
-        TimeProvider time,
-        string what,
-        Func<EngineClient, CancellationToken, Task<T?>> ask,
-        CancellationToken cancellation
-    )
-        where T : class
+    private static async Task SayOtherStacksAsync(LabContext context, LabCluster cluster, LabRecord lab, CancellationToken cancellation)
     {
-        var managers = lab.Running().Where(name => lab.Record.Node(name).Role == LabRole.Manager).ToList();
-        if (managers.Count == 0)
+        var services = await cluster.AskAsync(client => client.ServicesAsync(cancellation), cancellation);
+        var owners = services.Select(service => service.Spec!.Labels?.GetValueOrDefault(StackLabels.Namespace) ?? service.Spec.Name);
+        if (owners.Except(lab.Stacks.Select(stack => stack.Name)).Order(StringComparer.Ordinal).ToList() is [_, ..] others)
         {
-            throw new LabException($"no manager of lab {lab.Name} is running: start the lab with 'swarm lab start {lab.Name}'");
-        }
-
-        using var cluster = new Survivors(lab, managers, time);
-        return await cluster.UntilAsync(what, AnswerLimit, ask, cancellation);
-    }
-
-    private static async Task<Dictionary<string, IReadOnlyDictionary<string, string>>?> LabelsAsync(
-        EngineClient client,
-        CancellationToken cancellation
-    )
-    {
-        // A node that joined again also has its previous record, which is down.
-        var nodes = await client.NodesAsync(cancellation);
-        return nodes
-            .GroupBy(node => node.Description?.Hostname ?? "")
-            .ToDictionary(
-                group => group.Key,
-                group =>
-                    (IReadOnlyDictionary<string, string>)
-                        (group.MaxBy(n => n.Status?.State == "ready")!.Spec?.Labels ?? new Dictionary<string, string?>()).ToDictionary(
-                            pair => pair.Key,
-                            pair => pair.Value ?? ""
-                        )
+            context.Progress(
+                $"the file lacks what was deployed by hand ({string.Join(", ", others)}): 'swarm lab snapshot' saves everything"
             );
-    }
-
-    private static async Task<string?> LabelAsync(
-        EngineClient client,
-        IReadOnlyDictionary<string, IReadOnlyDictionary<string, string>> labels,
-        CancellationToken cancellation
-    )
-    {
-        foreach (var node in await client.NodesAsync(cancellation))
-        {
-            if (labels.GetValueOrDefault(node.Description?.Hostname ?? "") is { } wanted)
-            {
-                var own = wanted.ToDictionary(pair => pair.Key, string? (pair) => pair.Value);
-                await client.ChangeNodeAsync(node.ID, spec => spec with { Labels = own }, cancellation);
-            }
         }
-
-        return "done";
     }
 }

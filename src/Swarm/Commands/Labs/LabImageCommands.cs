@@ -82,5 +82,5 @@ internal static class LabImageCommands
         }
     }
 
-    private static MachineEngines Engines(LabContext context, ParseResult parsed) => new(context.Host, () => context.Cli.Connect(parsed));
+    public static MachineEngines Engines(LabContext context, ParseResult parsed) => new(context.Host, () => context.Cli.Connect(parsed));
 }

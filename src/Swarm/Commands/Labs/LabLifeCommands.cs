@@ -38,11 +38,13 @@ internal static class LabLifeCommands
             HelpName = "folder:path[:ro]",
             Description = "Folder of this machine that containers on all nodes can mount from another path, for example ./data:/srv/data",
         };
+        var unjoined = new Option<bool>("--unjoined") { Description = "Leave the nodes in no cluster, to run init and join by hand" };
+        var sizes = new SizeFlags();
         var offline = Offline();
         var internet = Internet();
         var keep = new Option<bool>("--keep-on-failure") { Description = "Keep the lab if it fails to start" };
         var file = new Option<string?>("--file", "-f") { HelpName = "lab.yaml", Description = "File that describes the lab" };
-        Option[] settings = [managers, workers, disk, separate, clocks, binaries, ports, mounts];
+        Option[] settings = [managers, workers, unjoined, sizes.Cpus, sizes.Memory, disk, separate, clocks, binaries, ports, mounts];
         return context.Local(
             new Command("up", "Create and start a lab")
             {
@@ -50,6 +52,9 @@ internal static class LabLifeCommands
                 file,
                 managers,
                 workers,
+                unjoined,
+                sizes.Cpus,
+                sizes.Memory,
                 busybox,
                 disk,
                 separate,
@@ -69,10 +74,21 @@ internal static class LabLifeCommands
                     throw new LabException($"{setting.Name} cannot be combined with --file: write it into the file");
                 }
 
+                if (described is not { Images.Count: > 0 } && context.Cli.NamedEngine(parsed) is not null)
+                {
+                    throw new LabException("--host and --context name the source of a lab file's images, and this lab has none");
+                }
+
+                var (managerNames, workerNames) = (
+                    LabFile.Names('m', parsed.GetValue(managers)),
+                    LabFile.Names('w', parsed.GetValue(workers))
+                );
                 described ??= new LabFile
                 {
-                    Managers = LabFile.Names('m', parsed.GetValue(managers)),
-                    Workers = LabFile.Names('w', parsed.GetValue(workers)),
+                    Managers = managerNames,
+                    Workers = workerNames,
+                    Unjoined = parsed.GetValue(unjoined),
+                    Sizes = sizes.Read(parsed, [.. managerNames, .. workerNames]),
                     DiskBytes = LabDiskCommands.Size(parsed.GetValue(disk)),
                     SeparateDisks = parsed.GetValue(separate),
                     Clocks = parsed.GetValue(clocks),
@@ -80,13 +96,14 @@ internal static class LabLifeCommands
                     Ports = [.. (parsed.GetValue(ports) ?? []).Select(PublishedPort.Parse).Distinct()],
                     Folders = [.. (parsed.GetValue(mounts) ?? []).Select(BindFolder.Parse)],
                 };
-                var isNamed = parsed.GetResult(name) is { Tokens.Count: > 0 };
                 var options = new LabOptions
                 {
-                    Name = (isNamed ? null : parsed.GetValue(context.Name) ?? described.Name) ?? parsed.GetRequiredValue(name),
+                    Name = context.Named(parsed, Typed(parsed, name)) ?? described.Name ?? parsed.GetRequiredValue(name),
                     Managers = described.Managers.Count,
                     Workers = described.Workers.Count,
                     Nodes = [.. described.Managers, .. described.Workers],
+                    Unjoined = described.Unjoined,
+                    Sizes = described.Sizes,
                     Binary = Binary,
                     Busybox = parsed.GetValue(busybox),
                     DiskBytes = described.DiskBytes,
@@ -101,6 +118,7 @@ internal static class LabLifeCommands
                     SudoUser = SudoLabs.Caller,
                 };
                 var lab = await LabFileCommands.UpAsync(context, parsed, described, options, cancellation);
+                SayIfSizesAreNotHeld(context, options.Sizes.Count > 0);
                 await context.Cli.Out.WriteLineAsync($"export DOCKER_HOST={lab.Paths(options.Nodes[0]).DockerHost}");
                 return 0;
             }
@@ -111,10 +129,19 @@ internal static class LabLifeCommands
     {
         var manager = new Option<bool>("--manager") { Description = "Join as a manager instead of a worker" };
         var busybox = Busybox();
-        return context.Local(new Command("add", "Add a node to a lab") { manager, busybox }, async (parsed, cancellation) =>
+        var sizes = new SizeFlags();
+        var command = new Command("add", "Add a node to a lab") { manager, sizes.Cpus, sizes.Memory, busybox };
+        return context.Local(command, async (parsed, cancellation) =>
         {
             var lab = context.Open(parsed);
-            var options = new LabOptions { Binary = lab.Record.Binary, Busybox = parsed.GetValue(busybox) };
+            var size = sizes.Read(parsed, [""]).GetValueOrDefault("");
+            var options = new LabOptions
+            {
+                Binary = lab.Record.Binary,
+                Busybox = parsed.GetValue(busybox),
+                Size = size,
+            };
+            SayIfSizesAreNotHeld(context, size is not null);
             var role = parsed.GetValue(manager) ? LabRole.Manager : LabRole.Worker;
             await context.Cli.Out.WriteLineAsync(await lab.AddAsync(role, options, context.Progress, cancellation));
             return 0;
@@ -129,7 +156,11 @@ internal static class LabLifeCommands
             new Command("rm", "Remove a node from the cluster and the lab") { node, force },
             async (parsed, cancellation) =>
             {
-                await context.Open(parsed).RemoveAsync(parsed.GetRequiredValue(node), parsed.GetValue(force), cancellation);
+                var name = parsed.GetRequiredValue(node);
+                var lab = context.OpenFor(parsed, [name], forLab: "down");
+                var warning = new QuorumWarning(context, lab);
+                await lab.RemoveAsync(name, parsed.GetValue(force), () => warning.BeforeLossAsync([name], cancellation), cancellation);
+                await context.ReportAsync(lab, $"{name} is removed", cancellation);
                 return 0;
             }
         );
@@ -145,14 +176,17 @@ internal static class LabLifeCommands
         var all = new Option<bool>("--all") { Description = "Remove all labs on this machine" };
         return context.Local(new Command("down", "Stop labs and delete their data") { names, all }, async (parsed, cancellation) =>
         {
-            var chosen =
-                parsed.GetValue(all) ? Swarm.Lab.Lab.Names(context.Host)
-                : parsed.GetValue(names) is { Length: > 0 } arguments ? arguments
-                : [context.ChooseForRemoval(parsed)];
-            foreach (var name in chosen)
+            foreach (var name in ChooseForRemoval(context, parsed, parsed.GetValue(names) ?? [], parsed.GetValue(all)))
             {
-                await Swarm.Lab.Lab.DownAsync(context.Host, name, cancellation);
-                context.Progress($"lab {name} is down");
+                // A cleanup step must succeed, also if its lab has never started.
+                var exists = Swarm.Lab.Lab.Names(context.Host).Contains(LabName.Lab(name));
+                if (!exists && SudoLabs.IsOfRoot(name))
+                {
+                    throw new LabException($"lab {name} was created with sudo: run 'swarm lab down' with sudo, too");
+                }
+
+                await (exists ? Swarm.Lab.Lab.DownAsync(context.Host, name, cancellation) : Task.CompletedTask);
+                context.Progress(exists ? $"lab {name} is down" : $"there is no lab {name}, so nothing was removed");
             }
 
             return 0;
@@ -160,25 +194,37 @@ internal static class LabLifeCommands
     }
 
     public static Command Stop(LabContext context) =>
-        OnLab(context, "stop", "Shut down all nodes of a lab and keep their data", async (lab, cancellation) =>
+        OnLab(context, "stop", forNode: "kill", "Shut down all nodes of a lab and keep their data", async (lab, cancellation) =>
         {
             await lab.StopAsync(cancellation);
             context.Progress($"lab {lab.Name} is stopped: continue with 'swarm lab start {lab.Name}'");
         });
 
     public static Command Start(LabContext context) =>
-        OnLab(context, "start", "Switch on all nodes of a lab, also after a restart of this machine", async (lab, cancellation) =>
-        {
-            await lab.StartAsync(cancellation);
-            context.Progress($"lab {lab.Name} is running");
-        });
+        OnLab(
+            context,
+            "start",
+            forNode: "restart",
+            "Switch on all nodes of a lab, also after a restart of this machine",
+            async (lab, cancellation) =>
+            {
+                await lab.StartAsync(cancellation);
+                await context.ReportAsync(lab, $"lab {lab.Name} is running", cancellation);
+            }
+        );
 
-    private static Command OnLab(LabContext context, string name, string description, Func<Swarm.Lab.Lab, CancellationToken, Task> action)
+    private static Command OnLab(
+        LabContext context,
+        string name,
+        string forNode,
+        string description,
+        Func<Swarm.Lab.Lab, CancellationToken, Task> action
+    )
     {
         var named = new Argument<string?>("NAME") { Arity = ArgumentArity.ZeroOrOne };
         return context.Local(new Command(name, description) { named }, async (parsed, cancellation) =>
         {
-            await action(Swarm.Lab.Lab.Open(context.Host, context.Choose(parsed, parsed.GetValue(named))), cancellation);
+            await action(context.OpenNamed(parsed, parsed.GetValue(named), forNode), cancellation);
             return 0;
         });
     }
@@ -189,12 +235,14 @@ internal static class LabLifeCommands
         var busybox = Busybox();
         var offline = Offline();
         return context.Local(
-            new Command("demo", "Start a cluster of five nodes, crash the leader and measure the recovery") { name, busybox, offline },
+            context.Cli.WithoutEngine(
+                new Command("demo", "Start a cluster of five nodes, crash the leader and measure the recovery") { name, busybox, offline }
+            ),
             async (parsed, cancellation) =>
             {
                 var options = new LabOptions
                 {
-                    Name = parsed.GetRequiredValue(name),
+                    Name = context.Named(parsed, Typed(parsed, name)) ?? parsed.GetRequiredValue(name),
                     Binary = Binary,
                     Busybox = parsed.GetValue(busybox),
                     Offline = parsed.GetValue(offline),
@@ -209,6 +257,33 @@ internal static class LabLifeCommands
     /// <summary>Path of this program, which the lab's daemons run too.</summary>
     private static string Binary =>
         Environment.ProcessPath ?? throw new LabException("cannot determine the path of this program: /proc is not mounted");
+
+    /// <summary>Returns an argument unless it has its default.</summary>
+    private static string? Typed(ParseResult parsed, Argument<string> name) => parsed.GetResult(name)?.Tokens.FirstOrDefault()?.Value;
+
+    private static IReadOnlyList<string> ChooseForRemoval(LabContext context, ParseResult parsed, string[] arguments, bool isAll)
+    {
+        if (isAll && (arguments.Length > 0 || context.Named(parsed) is not null))
+        {
+            throw new LabException("--all removes every lab: omit either it or the name");
+        }
+
+        Array.ForEach(arguments, argument => context.RefuseNode(parsed, argument, forNode: "rm"));
+        return arguments switch
+        {
+            _ when isAll => Swarm.Lab.Lab.Names(context.Host),
+            [] => [context.ChooseForRemoval(parsed)],
+            _ => [.. arguments.Select(argument => context.Choose(parsed, argument))],
+        };
+    }
+
+    private static void SayIfSizesAreNotHeld(LabContext context, bool hasSizes)
+    {
+        if (hasSizes && Swarm.Lab.Processes.UserSession.Current is not null)
+        {
+            context.Progress("without root, nodes report their sizes to the scheduler, but are not held to them");
+        }
+    }
 
     private static Dictionary<string, string> BinariesOf(string[] arguments)
     {

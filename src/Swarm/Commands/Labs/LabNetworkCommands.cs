@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Swarm.Lab;
 using Swarm.Lab.Network;
 using Swarm.Lab.Nodes;
 using Swarm.Lab.Processes;
@@ -18,8 +19,11 @@ internal static class LabNetworkCommands
         };
         return context.Local(new Command("partition", "Cut the network between groups of nodes") { groups }, async (parsed, cancellation) =>
         {
-            var lab = context.Open(parsed);
-            await lab.PartitionAsync(parsed.GetRequiredValue(groups), cancellation);
+            var (lab, words) = (context.Open(parsed), parsed.GetRequiredValue(groups));
+            RefuseAmbiguous(words);
+            var cuts = Swarm.Lab.Network.Partition.Cuts(Swarm.Lab.Network.Partition.Parse(lab.Record, words));
+            await new QuorumWarning(context, lab).BeforeCutsAsync(cuts, cancellation);
+            await lab.PartitionAsync(words, cancellation);
             await context.Cli.Out.WriteLineAsync(Groups(lab.Record));
             return 0;
         });
@@ -40,8 +44,10 @@ internal static class LabNetworkCommands
             new Command("cut", "Drop traffic between nodes in one direction; replaces previous cuts") { edges, path },
             async (parsed, cancellation) =>
             {
-                var lab = context.Open(parsed);
-                await lab.CutAsync(Swarm.Lab.Network.Cut.Parse(parsed.GetRequiredValue(edges)), cancellation, parsed.GetValue(path));
+                var (lab, links) = (context.Open(parsed), Swarm.Lab.Network.Cut.Parse(parsed.GetRequiredValue(edges)));
+                var cuts = Swarm.Lab.Network.Cut.Checked(lab.Record, links, parsed.GetValue(path));
+                await new QuorumWarning(context, lab).BeforeCutsAsync(cuts, cancellation);
+                await lab.CutAsync(links, cancellation, parsed.GetValue(path));
                 await context.Cli.Out.WriteLineAsync(string.Join(' ', lab.Record.Cuts));
                 return 0;
             }
@@ -92,9 +98,9 @@ internal static class LabNetworkCommands
                 var quality = LinkQuality.Parse(
                     parsed.GetValue(delay),
                     parsed.GetValue(jitter),
-                    parsed.GetValue(loss),
-                    parsed.GetValue(corrupt),
-                    parsed.GetValue(duplicate),
+                    ShareOf(parsed, loss),
+                    ShareOf(parsed, corrupt),
+                    ShareOf(parsed, duplicate),
                     parsed.GetValue(rate),
                     parsed.GetValue(reorder)
                 );
@@ -185,6 +191,25 @@ internal static class LabNetworkCommands
             yield return $"clock: {node.Name} is {NodeClock.Text(node.ClockOffset)} off";
         }
     }
+
+    /// <summary>Without a slash, a space could separate either groups or nodes.</summary>
+    private static void RefuseAmbiguous(string[] words)
+    {
+        var parts = string.Join(' ', words).Replace(", ", ",", StringComparison.Ordinal).Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        if (parts.Length > 1 && !words.Any(word => word.Contains('/')))
+        {
+            throw new LabException(
+                $"write '{string.Join(" / ", parts)}' for {parts.Length} groups, or '{string.Join(',', parts)}' for one"
+            );
+        }
+    }
+
+    private static string? ShareOf(ParseResult parsed, Option<string?> flag) =>
+        parsed.GetValue(flag) switch
+        {
+            "1" => throw new LabException($"{flag.Name} 1 is ambiguous: write 1% or 100%"),
+            var share => share,
+        };
 
     private static string Groups(LabRecord record) => string.Join(" / ", record.Partition.Select(g => string.Join(',', g)));
 }

@@ -73,7 +73,7 @@ internal static class LabPortCommands
         }
 
         return arguments.Length > 1
-            ? (Swarm.Lab.Lab.Open(context.Host, arguments[0]), arguments[1..])
+            ? (context.OpenNamed(parsed, arguments[0]), arguments[1..])
             : throw new LabException($"specify a port after the lab: '{arguments[0]} 8080'");
     }
 }

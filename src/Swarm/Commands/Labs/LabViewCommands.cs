@@ -1,9 +1,9 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text.Json;
 using Swarm.Cli.OwnCommands;
 using Swarm.Contracts.Values;
 using Swarm.Lab;
+using Swarm.Lab.Members;
 using Swarm.Lab.Nodes;
 using Swarm.Lab.State;
 
@@ -12,56 +12,48 @@ namespace Swarm.Commands.Labs;
 /// <summary>`swarm lab` commands that show labs or enter their nodes.</summary>
 internal static class LabViewCommands
 {
-    public static Command List(LabContext context) => context.Local(new Command("ls", "List labs"), (_, _) =>
+    /// <summary>What `use` accepts.</summary>
+    public const string Target = "NODE|LAB|LAB/NODE";
+
+    public static Command List(LabContext context)
+    {
+        var format = TextTable.FormatOption();
+        return context.Local(new Command("ls", "List labs") { format }, async (parsed, cancellation) =>
         {
             var table = new TextTable("NAME", "MANAGERS", "WORKERS", "RUNNING", "CREATED");
-            foreach (var name in Swarm.Lab.Lab.Names(context.Host))
+            var names = Swarm.Lab.Lab.Names(context.Host).Where(name => (context.Named(parsed) ?? name) == name);
+            foreach (var row in (await Task.WhenAll(names.Select(name => RowOfAsync(context, name, cancellation)))).OfType<string[]>())
             {
-                var lab = Swarm.Lab.Lab.Open(context.Host, name);
-                var record = lab.Record;
-                table.Add(
-                    name,
-                    Count(record, LabRole.Manager),
-                    Count(record, LabRole.Worker),
-                    $"{lab.Running().Count}/{record.Nodes.Length}",
-                    HumanUnits.Duration(context.Cli.Time.GetUtcNow() - record.Created) + " ago"
-                );
+                table.Add(row);
             }
 
-            table.Write(context.Cli.Out);
-            return Task.FromResult(0);
+            table.Write(context.Cli.Out, parsed.GetValue(format));
+            return 0;
         });
+    }
 
-    public static Command Status(LabContext context) =>
-        context.Local(
-            new Command("status", "Show the state of a lab's nodes on this machine and in the cluster"),
+    public static Command Status(LabContext context)
+    {
+        var name = new Argument<string?>("NAME") { Arity = ArgumentArity.ZeroOrOne };
+        var format = TextTable.FormatOption();
+        return context.Local(
+            new Command("status", "Show the state of a lab's nodes on this machine and in the cluster") { name, format },
             async (parsed, cancellation) =>
             {
-                var lab = context.Open(parsed);
-                var clusterView = await lab.ClusterViewAsync(cancellation);
-                var isInside = lab.IsInside;
-                string[] columns = ["NODE", "ROLE", "MACHINE", "DISK", "CLUSTER", "MANAGER", "DAEMON PID"];
-                var table = new TextTable(isInside ? [.. columns, "ADDRESS"] : columns);
-                foreach (var node in lab.Record.Nodes)
+                var lab = context.OpenNamed(parsed, parsed.GetValue(name));
+                var (survey, isInside) = (await lab.SurveyAsync(cancellation), lab.IsInside);
+                var isUsual = TextTable.IsUsual(parsed.GetValue(format));
+                TableOf(lab, survey, hasAddresses: isInside || !isUsual).Write(context.Cli.Out, parsed.GetValue(format));
+                if (!isUsual)
                 {
-                    // A node that joined again also has its previous record, which is down.
-                    var view = clusterView.Where(v => v.Hostname == node.Name).MaxBy(v => v.State == "ready");
-                    string[] cells =
-                    [
-                        node.Name,
-                        node.Role.ToString().ToLowerInvariant(),
-                        ConditionName(lab.Condition(node.Name)),
-                        LabDiskCommands.StateName(lab.Disk(node.Name)),
-                        view is null ? "-" : $"{view.State}/{view.Availability}",
-                        view?.Manager ?? "",
-                        lab.Condition(node.Name) is NodeCondition.Running or NodeCondition.Paused
-                            ? node.Daemon!.Pid.ToString(CultureInfo.InvariantCulture)
-                            : "-",
-                    ];
-                    table.Add(isInside ? [.. cells, lab.Address(node.Name).ToString()] : cells);
+                    return 0;
                 }
 
-                table.Write(context.Cli.Out);
+                foreach (var remark in survey.Remarks())
+                {
+                    await context.Cli.Out.WriteLineAsync("\n" + remark);
+                }
+
                 foreach (var port in isInside ? [] : lab.Record.Ports)
                 {
                     var state =
@@ -80,31 +72,38 @@ internal static class LabViewCommands
                 return 0;
             }
         );
+    }
 
     public static Command Endpoints(LabContext context)
     {
         var name = new Argument<string?>("NAME") { Arity = ArgumentArity.ZeroOrOne };
-        var format = new Option<string>("--format") { DefaultValueFactory = _ => "table", Description = "Output format: table or json" };
-        format.AcceptOnlyFromAmong("table", "json");
-        return context.Local(new Command("endpoints", "List the API endpoint of each node") { name, format }, async (parsed, _) =>
-        {
-            var lab = Swarm.Lab.Lab.Open(context.Host, context.Choose(parsed, parsed.GetValue(name)));
-            var endpoints = lab.Endpoints();
-            if (parsed.GetValue(format) == "json")
+        var format = TextTable.FormatOption();
+        return context.Local(
+            new Command("endpoints", "List the API endpoint of each node") { name, format },
+            async (parsed, cancellation) =>
             {
-                await context.Cli.Out.WriteLineAsync(JsonSerializer.Serialize(endpoints, LabJson.Default.IReadOnlyListNodeEndpoint));
+                var lab = context.OpenNamed(parsed, parsed.GetValue(name));
+                var survey = await lab.AskDaemonsAsync(NodeAnswer.Glance, cancellation);
+                IReadOnlyList<NodeEndpoint> endpoints =
+                [
+                    .. lab.Endpoints().Select(one => one with { Role = RoleName(survey.RoleOf(one.Node)) }),
+                ];
+                if (parsed.GetValue(format) == "json")
+                {
+                    await context.Cli.Out.WriteLineAsync(JsonSerializer.Serialize(endpoints, LabJson.Default.IReadOnlyListNodeEndpoint));
+                    return 0;
+                }
+
+                var table = new TextTable("NODE", "ROLE", "LAB ADDRESS", "DOCKER_HOST");
+                foreach (var endpoint in endpoints)
+                {
+                    table.Add(endpoint.Node, endpoint.Role, endpoint.Address, endpoint.DockerHost);
+                }
+
+                table.Write(context.Cli.Out, parsed.GetValue(format));
                 return 0;
             }
-
-            var table = new TextTable("NODE", "ROLE", "LAB ADDRESS", "DOCKER_HOST");
-            foreach (var endpoint in endpoints)
-            {
-                table.Add(endpoint.Node, endpoint.Role, endpoint.Address, endpoint.DockerHost);
-            }
-
-            table.Write(context.Cli.Out);
-            return 0;
-        });
+        );
     }
 
     public static Command Use(LabContext context)
@@ -112,7 +111,7 @@ internal static class LabViewCommands
         var target = new Argument<string?>("NODE")
         {
             Arity = ArgumentArity.ZeroOrOne,
-            HelpName = "NODE|LAB|LAB/NODE",
+            HelpName = Target,
             Description = "Node to connect to (default: the first running manager)",
         };
         return context.Local(
@@ -120,6 +119,7 @@ internal static class LabViewCommands
             async (parsed, cancellation) =>
             {
                 var (lab, node) = context.OpenNode(parsed, parsed.GetValue(target));
+                node ??= NodeAnswer.Best((await lab.AskDaemonsAsync(NodeAnswer.Glance, cancellation)).Answers)?.Name;
                 node ??= lab.Running().FirstOrDefault() ?? throw new LabException($"lab {lab.Name} has no running nodes");
                 var setting = "export DOCKER_HOST=" + lab.Paths(node).DockerHost;
                 await lab.SelectAsync(cancellation);
@@ -127,32 +127,6 @@ internal static class LabViewCommands
                 return 0;
             }
         );
-    }
-
-    public static Command Logs(LabContext context)
-    {
-        var node = new Argument<string>("NODE");
-        var follow = new Option<bool>("--follow", "-f") { Description = "Follow log output" };
-        var lines = new Option<int>("--tail", "-n")
-        {
-            DefaultValueFactory = _ => 100,
-            Description = "Number of lines to show from the end of the log",
-        };
-        return context.Local(new Command("logs", "Show the daemon log of a node") { node, follow, lines }, async (parsed, _) =>
-        {
-            var log = context.Open(parsed).Paths(parsed.GetRequiredValue(node)).Log;
-            if (parsed.GetValue(follow))
-            {
-                NodeShell.Replace(["/usr/bin/tail", "-n", parsed.GetValue(lines).ToString(CultureInfo.InvariantCulture), "-F", log]);
-            }
-
-            foreach (var line in LogFile.Tail(log, parsed.GetValue(lines)))
-            {
-                await context.Cli.Out.WriteLineAsync(line);
-            }
-
-            return 0;
-        });
     }
 
     public static Command Shell(LabContext context, HashSet<Command> passThrough)
@@ -167,15 +141,57 @@ internal static class LabViewCommands
         passThrough.Add(command);
         return context.Local(command, (parsed, _) =>
         {
-            var lab = context.Open(parsed);
-            var name = parsed.GetRequiredValue(node);
-            NodeShell.Enter(lab.Paths(name), name, parsed.GetValue(arguments) ?? []);
+            var words = parsed.GetValue(arguments) ?? [];
+            context.Open(parsed).EnterShell(parsed.GetRequiredValue(node), words is ["--", .. var rest] ? rest : words);
             return Task.FromResult(0);
         });
     }
 
-    private static string Count(LabRecord record, LabRole role) =>
-        record.Nodes.Count(n => n.Role == role).ToString(CultureInfo.InvariantCulture);
+    public static string RoleName(LabRole? role) => role?.ToString().ToLowerInvariant() ?? "-";
+
+    /// <summary>Returns <c>null</c> for a lab that another command has just taken down.</summary>
+    private static async Task<string[]?> RowOfAsync(LabContext context, string name, CancellationToken cancellation)
+    {
+        try
+        {
+            var lab = Swarm.Lab.Lab.Open(context.Host, name);
+            var survey = await lab.AskDaemonsAsync(NodeAnswer.Glance, cancellation);
+            var roles = survey.Answers.Select(answer => survey.RoleOf(answer.Name)).ToList();
+            var age = HumanUnits.Duration(context.Cli.Time.GetUtcNow() - survey.Lab.Created) + " ago";
+            return [name, Count(LabRole.Manager), Count(LabRole.Worker), $"{lab.Running().Count}/{roles.Count}", age];
+
+            string Count(LabRole role) => survey.Answers.All(answer => answer.Swarm is null) ? "-" : $"{roles.Count(one => one == role)}";
+        }
+        catch (LabException) when (!Swarm.Lab.Lab.Names(context.Host).Contains(name))
+        {
+            return null;
+        }
+    }
+
+    private static TextTable TableOf(Swarm.Lab.Lab lab, LabSurvey survey, bool hasAddresses)
+    {
+        string[] titles = ["NODE", "ROLE", "MACHINE", "DISK", "CLUSTER", "MANAGER", "DAEMON PID", "ADDRESS"];
+        var columns = hasAddresses ? .. : ..^1;
+        var table = new TextTable(titles[columns]);
+        foreach (var node in survey.Lab.Nodes)
+        {
+            var condition = lab.Condition(node.Name);
+            string[] cells =
+            [
+                node.Name,
+                RoleName(survey.RoleOf(node.Name)),
+                ConditionName(condition),
+                LabDiskCommands.StateName(lab.Disk(node.Name)),
+                survey.StandingOf(node.Name),
+                survey.MemberOf(node.Name) is { } member ? NodeViews.Of(member).Manager : "",
+                condition is NodeCondition.Running or NodeCondition.Paused ? $"{node.Daemon?.Pid}" : "-",
+                lab.Address(node.Name).ToString(),
+            ];
+            table.Add(cells[columns]);
+        }
+
+        return table;
+    }
 
     private static string ConditionName(NodeCondition condition) =>
         condition switch

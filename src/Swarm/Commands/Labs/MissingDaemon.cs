@@ -63,6 +63,18 @@ internal static class MissingDaemon
             : $"Lab {lab} no longer exists. {UseRunning(hosts) ?? StartLab}";
     }
 
+    /// <summary>Returns the sockets of all nodes of the lab to which an address belongs. There are none for other addresses.</summary>
+    public static List<NodeSocket> SocketsBeside(string endpoint) =>
+        endpoint.Split('/') is [.., var lab, var node, _]
+            ?
+            [
+                .. Hosts()
+                    .Where(host => host.Paths(lab, node).DockerHost == endpoint)
+                    .SelectMany(NodeSocket.Usable)
+                    .Where(socket => socket.Lab == lab),
+            ]
+            : [];
+
     /// <summary>Returns the sentence that names a running lab, or null if none runs.</summary>
     public static string? UseRunning(IReadOnlyList<LabHost> hosts) =>
         hosts.SelectMany(Listening).FirstOrDefault() is { Lab: var lab }

@@ -2,7 +2,9 @@ using System.CommandLine;
 using System.Globalization;
 using Swarm.Api.Client;
 using Swarm.Lab;
+using Swarm.Lab.Members;
 using Swarm.Lab.Nodes;
+using Swarm.Lab.Processes;
 using Swarm.Linux;
 
 namespace Swarm.Commands.Labs;
@@ -22,7 +24,7 @@ internal static class SudoLabs
 
     /// <summary>Answers a command without root that is meant for such a lab. Returns null if it is for the user's own labs.</summary>
     /// <exception cref="LabException">The command needs root, or the node does not run.</exception>
-    public static string? Answer(LabContext context, ParseResult parsed)
+    public static async Task<string?> AnswerAsync(LabContext context, ParseResult parsed, CancellationToken cancellation)
     {
         var command = parsed.CommandResult.Command.Name;
         if (context.IsRoot || command is "up" or "demo" || HasOwnLabs(context))
@@ -36,17 +38,27 @@ internal static class SudoLabs
             return null;
         }
 
-        var selected = sockets.Find(socket => socket.Paths.DockerHost == context.DockerHost) ?? sockets[0];
+        var selected = sockets.Find(socket => socket.Paths.DockerHost == (context.Cli.NamedEngine(parsed) ?? context.DockerHost))
+            ?? sockets[0];
         if (command != "use")
         {
-            throw new LabException($"lab {selected.Lab} was created with sudo: run 'swarm lab {command}' with sudo, too");
+            var typed = PassThroughArguments.CommandLineOf(parsed.CommandResult.Command);
+            throw new LabException($"lab {selected.Lab} was created with sudo: run '{typed}' with sudo, too");
         }
 
         var lab = parsed.GetValue(context.Name) ?? selected.Lab;
         var target = parsed.GetValue<string?>("NODE") ?? lab;
-        var chosen = sockets.Find(socket => IsNamed(socket, target, lab) && socket.IsListening())
-            ?? throw new LabException($"'{target}' is not a running lab or node: see 'sudo swarm lab status'");
-        return "export DOCKER_HOST=" + chosen.Paths.DockerHost;
+        var named = sockets.FindAll(socket => IsNamed(socket, target, lab) && socket.IsListening());
+        if (named.Count == 0)
+        {
+            throw new LabException($"'{target}' is not a running lab or node: see 'sudo swarm lab status'");
+        }
+
+        var answers = named.Select(socket =>
+            NodeAnswer.AskAsync(socket.Node, socket.Paths, NodeAnswer.Glance, context.Cli.Time, cancellation)
+        );
+        var best = NodeAnswer.Best(await Task.WhenAll(answers));
+        return "export DOCKER_HOST=" + (named.Find(socket => socket.Node == best?.Name) ?? named[0]).Paths.DockerHost;
     }
 
     /// <summary>Returns advice for a command under sudo that looked for this machine's own daemon while a lab runs, or null.</summary>
@@ -58,6 +70,14 @@ internal static class SudoLabs
         }
 
         return $"For lab {first.Lab}, run eval \"$(swarm lab use)\" and then this command, both without sudo, which drops DOCKER_HOST.";
+    }
+
+    /// <summary>Returns whether this is a user's session, and root has a lab of this name, which may be stopped.</summary>
+    public static bool IsOfRoot(string lab)
+    {
+        var root = LabHost.OfRoot(TimeProvider.System);
+        var exists = Directory.Exists(root.LabRun(lab)) || Directory.Exists(root.LabData(lab));
+        return UserSession.Current is not null && exists;
     }
 
     private static bool HasOwnLabs(LabContext context) =>

@@ -27,16 +27,27 @@ internal static class LabLink
         return context.OfDockerHost() is { } name && LabApi.Open(context.Host, name) is { IsInside: false } lab ? lab : null;
     }
 
-    /// <summary>Publishes the page's port, and returns its address on this machine.</summary>
+    /// <summary>
+    /// Publishes the page's port, and returns its address on this machine. During a partition, the address leads to a manager that has a
+    /// leader. It has a port of its own, because a browser would reuse its connection to another.
+    /// </summary>
     /// <exception cref="LabException">No port of this machine is free.</exception>
     public static async Task<string> PublishAsync(LabApi lab, int target, CancellationToken cancellation)
     {
-        var first = lab.Record.Ports.FirstOrDefault(port => port.Target == target)?.Port ?? target;
+        var survey = lab.Record.Cuts.IsEmpty ? null : await lab.SurveyAsync(cancellation);
+        var node = survey?.Clusters is [{ Managers: [var answering, ..] }, ..] ? answering : null;
+        var taken = lab.Record.Ports.Where(port => port.Node != node).Select(port => port.Port).ToList();
+        var first = lab.Record.Ports.FirstOrDefault(port => port.Target == target && port.Node == node)?.Port ?? target;
         for (var port = first; ; port++)
         {
+            if (taken.Contains(port))
+            {
+                continue;
+            }
+
             try
             {
-                await lab.PublishAsync([new PublishedPort(port, target)], cancellation);
+                await lab.PublishAsync([new PublishedPort(port, target) { Node = node }], cancellation);
                 return $"https://127.0.0.1:{port}/";
             }
             catch (LabException) when (port < Math.Min(first + MaxPorts, ushort.MaxValue))
