@@ -31,8 +31,11 @@ internal sealed class FreezeBenchmark(LabApi lab, Contender contender, Results r
 
     private readonly string _folder = Bench.Folder(lab);
 
-    public static Task MeasureAsync(Contender contender, int runs, Results results) =>
-        contender.InLabAsync("benchf", 1, 0, lab => new FreezeBenchmark(lab, contender, results).RunAsync(runs));
+    public static async Task MeasureAsync(Contender contender, int runs, Results results)
+    {
+        await BusyFileBenchmark.MeasureAsync(contender, runs, results);
+        await contender.InLabAsync("benchf", 1, 0, lab => new FreezeBenchmark(lab, contender, results).RunAsync(runs));
+    }
 
     private async Task RunAsync(int runs)
     {

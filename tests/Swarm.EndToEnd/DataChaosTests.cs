@@ -157,10 +157,11 @@ public sealed class DataChaosTests : IDisposable
     {
         var root = Path.GetFullPath("../../../../..", AppContext.BaseDirectory);
         var tests = $"busybox nc db 5432 </dev/null && {LabFixture.Binary} exec app_db psql -U postgres -c '{statement}'";
+        const string update = "4"; // the power cuts before it would lose the example's commits
         string[] flags = ["--offline", "--images", $"{root}/artifacts/images/postgres.tar", "--report", _folder.FullName];
         var run = await Shell.RunAsync(
             LabFixture.Binary,
-            ["chaos", "test", $"{root}/chaos/examples/postgres/compose.yaml", .. flags, "--only", "1", "--", tests]
+            ["chaos", "test", $"{root}/chaos/examples/postgres/compose.yaml", .. flags, "--only", update, "--", tests]
         );
         Assert.True(run.ExitCode == 0, run.ToString());
         Assert.Matches(text, run.Output);

@@ -73,8 +73,7 @@ public sealed class FileLab : SharedFixture
 
     public static Task<ShellResult> SwarmAsync(params string[] arguments) => Shell.RunAsync(LabFixture.Binary, ["lab", .. arguments]);
 
-    private static List<int> FreePorts(int count) =>
-        [.. Enumerable.Range(0, int.MaxValue).Select(_ => Testing.LocalRegistry.FreePort()).Distinct().Take(count)];
+    private static List<int> FreePorts(int count) => [.. Enumerable.Range(0, count).Select(_ => Testing.FreePorts.Take())];
 }
 
 /// <summary>Checks a lab from a file: its content, published ports, and what survives stops and kills.</summary>

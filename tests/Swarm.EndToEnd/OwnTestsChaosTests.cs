@@ -61,7 +61,7 @@ public sealed class OwnTestsChaosTests : PytestExample
 
     [Theory]
     [InlineData("cgi-bin/page", @"left out fault 1 .*held +fault 2 .*calls +web to ads: tested.*held; not tested: [^\n]*ads \(no probe\)")]
-    [InlineData("missing", @"left out fault 2 .*calls +web to ads: not tested.*not tested: ads \(.*no request makes web call it")]
+    [InlineData("missing", @"left out fault 2 .*calls +web to ads: not tested.*not tested: .*ads \(.*no request makes web call it")]
     public async Task Run_learns_the_calls_and_names_a_dependency_that_no_request_reaches(string path, string text)
     {
         await WriteAsync(
@@ -97,7 +97,7 @@ public sealed class OwnTestsChaosTests : PytestExample
         var output = await RunAsync(
             0,
             $$"""
-            export MOCK={{Testing.LocalRegistry.FreePort()}}
+            export MOCK={{Testing.FreePorts.Take()}}
             timeout 120 busybox httpd -f -p 127.0.0.1:$MOCK >/dev/null 2>&1 & trap "kill $!" EXIT
             mkdir cgi-bin
             printf '#!/bin/sh\necho; curl -fsm 5 http://127.0.0.1:%s/cgi-bin/page' $WEB_PORT >cgi-bin/back

@@ -43,7 +43,7 @@ public sealed class PackageTests : IDisposable
                     @"\nYamlDotNet \S+ \(MIT\)",
                     @"\nGrpc.Net.Client \S+ \(Apache-2.0\)",
                     @"\nidiomorph \S+ \(0BSD\)",
-                    @"\nansi-regex \S+ \(MIT\)",
+                    @"\nxterm \S+ \(MIT\)",
                     "NETCore.App.Runtime",
                     "Permission is hereby granted",
                 ],

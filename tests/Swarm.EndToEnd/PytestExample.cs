@@ -7,7 +7,7 @@ public abstract class PytestExample : IAsyncLifetime
     internal const string Page = "curl -fsm 5 http://127.0.0.1:$WEB_PORT/cgi-bin/page";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("swarm-e2e-own-");
-    private readonly int _port = Testing.LocalRegistry.FreePort();
+    private readonly int _port = Testing.FreePorts.Take();
 
     public async ValueTask InitializeAsync() =>
         await RunAsync(0, $"cp '{Path.GetFullPath("../../../../../chaos/examples/pytest", AppContext.BaseDirectory)}'/*.* .");

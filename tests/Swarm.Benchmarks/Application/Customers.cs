@@ -9,8 +9,8 @@ namespace Swarm.Benchmarks.Application;
 internal sealed record Order(long Number, DateTimeOffset SentAt, DateTimeOffset EndedAt, string? Failure);
 
 /// <summary>
-/// Places orders from outside the cluster at a steady rate, whether or not earlier ones have been answered. Each order has a connection
-/// of its own, and is not repeated.
+/// Places orders from outside the cluster at a steady rate, whether or not earlier ones have been answered. Beside each, it asks for the
+/// front page, which needs no database. Each request has a connection of its own, and is not repeated.
 /// </summary>
 internal sealed class Customers : IAsyncDisposable
 {
@@ -25,6 +25,7 @@ internal sealed class Customers : IAsyncDisposable
     private readonly NetworkNamespace _outside;
     private readonly HttpClient _client;
     private readonly ConcurrentQueue<Order> _ended = [];
+    private readonly ConcurrentQueue<Order> _pages = [];
     private readonly PeriodicTimer _timer = new(TimeSpan.FromSeconds(1.0 / OrdersPerSecond));
     private readonly Task _ordering;
     private int _turn;
@@ -47,6 +48,9 @@ internal sealed class Customers : IAsyncDisposable
 
     /// <summary>The orders whose requests have ended, in the order in which they were sent.</summary>
     public List<Order> Orders => [.. _ended.OrderBy(order => order.Number)];
+
+    /// <summary>The requests for the front page that have ended, with the numbers of the orders beside them.</summary>
+    public List<Order> Pages => [.. _pages.OrderBy(page => page.Number)];
 
     /// <summary>Places no further order, and waits for the open requests.</summary>
     public Task StopAsync()
@@ -75,13 +79,21 @@ internal sealed class Customers : IAsyncDisposable
 
     private async Task OrderAsync(long number)
     {
+        using var form = new FormUrlEncodedContent([new("number", $"{number}")]);
+        await Task.WhenAll(
+            RequestAsync(number, () => _client.PostAsync(new Uri("http://shop.test/orders"), form), _ended),
+            RequestAsync(number, () => _client.GetAsync(new Uri("http://shop.test/")), _pages)
+        );
+    }
+
+    private static async Task RequestAsync(long number, Func<Task<HttpResponseMessage>> send, ConcurrentQueue<Order> ended)
+    {
         var sentAt = TimeProvider.System.GetUtcNow();
         string? failure;
         try
         {
-            using var form = new FormUrlEncodedContent([new("number", $"{number}")]);
-            using var response = await _client.PostAsync(new Uri("http://shop.test/orders"), form);
-            failure = response.StatusCode == HttpStatusCode.Created ? null : $"status {(int)response.StatusCode}";
+            using var response = await send();
+            failure = response.IsSuccessStatusCode ? null : $"status {(int)response.StatusCode}";
         }
         catch (HttpRequestException error)
         {
@@ -92,7 +104,7 @@ internal sealed class Customers : IAsyncDisposable
             failure = "no answer";
         }
 
-        _ended.Enqueue(new(number, sentAt, TimeProvider.System.GetUtcNow(), failure));
+        ended.Enqueue(new(number, sentAt, TimeProvider.System.GetUtcNow(), failure));
     }
 
     private async ValueTask<Stream> EnterAsync(CancellationToken cancellation)

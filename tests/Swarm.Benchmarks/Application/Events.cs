@@ -1,3 +1,6 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
 namespace Swarm.Benchmarks.Application;
 
 /// <param name="HappenAsync">
@@ -10,6 +13,9 @@ internal sealed record Event(string Name, Func<Trial, Task<Figure[]>> HappenAsyn
     public string? Hits { get; init; }
 
     public bool HitsLeader { get; init; }
+
+    /// <summary>Runs when the tasks are in their places, before the customers come.</summary>
+    public Func<Shop, Task>? PrepareAsync { get; init; }
 
     /// <summary>Otherwise the customers enter at <see cref="Layout.Entrance"/>.</summary>
     public bool UsesFloatingAddress { get; init; }
@@ -25,7 +31,7 @@ internal sealed record Event(string Name, Func<Trial, Task<Figure[]>> HappenAsyn
 }
 
 /// <summary>What happens to the cluster while the shop takes orders.</summary>
-internal static class Events
+internal static partial class Events
 {
     /// <summary>
     /// The events of the network come between the losses of power, so that the lost nodes regain their standing. The releases come last,
@@ -41,7 +47,14 @@ internal static class Events
         new("the leader with a web replica loses power", LosePowerAsync) { Hits = Shop.Web, HitsLeader = true },
         new("the leader with the worker loses power", LosePowerAsync) { Hits = Shop.Worker, HitsLeader = true },
         new("the leader with Redis loses power", LosePowerAsync) { Hits = Shop.Redis, HitsLeader = true },
+        new("the database's node is off for 40 s", OutlastAsync) { Hits = Shop.Database, NeedsSwarm = true },
         new("the database's node is lost, and its standby takes over", RecoverStandbyAsync) { Hits = Shop.Database, NeedsSwarm = true },
+        new("the database's node is lost, and it switches by itself", SwitchAsync)
+        {
+            Hits = Shop.Database,
+            NeedsSwarm = true,
+            PrepareAsync = ArmAsync,
+        },
         new("each node is drained and rebooted", RebootInTurnAsync) { UsesFloatingAddress = true },
         new("the nightly backup", BackUpAsync),
         new("a release with a migration", Releases.MigrateAsync) { Release = "migration" },
@@ -103,6 +116,51 @@ internal static class Events
         return [new("connections to reopen", ended), new("new tasks", replaced)];
     }
 
+    /// <summary>The outage is longer than the three health checks that would stop a web replica whose workers all hang.</summary>
+    private static async Task<Figure[]> OutlastAsync(Trial trial)
+    {
+        await trial.Cluster.PowerOffAsync(trial.Layout.Victim);
+        var lostAt = Trial.Now;
+        await Task.Delay(TimeSpan.FromSeconds(40));
+        await trial.Cluster.PowerOnAsync();
+        await trial.AwaitRecoveryAsync();
+        await trial.RepairAsync();
+        return [Trial.Duration("from the power cut to the first error", trial.Failed.Min(order => order.EndedAt) - lostAt)];
+    }
+
+    private static async Task ArmAsync(Shop shop)
+    {
+        await shop.Cluster.RunAsync($"$0 service update --detach --label-add swarm.volume.switch=after=10s,max-age=1m {Shop.Database}");
+        await shop.Cluster.UntilAsync("the database has a lease", async (manager, cancellation) =>
+            (await manager.ClusterVolumeAsync(Shop.Volume, cancellation)).Note.Contains("switches after", StringComparison.Ordinal)
+        );
+    }
+
+    /// <summary>The doctor has the same sentence as the alert.</summary>
+    private static async Task<Figure[]> SwitchAsync(Trial trial)
+    {
+        await trial.Cluster.PowerOffAsync(trial.Layout.Victim);
+        var lostAt = Trial.Now;
+        await trial.Cluster.UntilAsync("the volume is on another node", async (manager, cancellation) =>
+            (await manager.ClusterVolumeAsync(Shop.Volume, cancellation)).Node != trial.Layout.Victim
+        );
+        await trial.AwaitRecoveryAsync();
+        await trial.RepairAsync();
+        var told = LostWrites().Match(await trial.Cluster.RunAsync("$0 doctor || true"));
+        var (seconds, from) = (told.Groups[1].Value, DateTimeOffset.Parse(told.Groups[2].Value, CultureInfo.InvariantCulture));
+        var loss = TimeSpan.FromSeconds(int.Parse(seconds, CultureInfo.InvariantCulture));
+        await trial.Cluster.RunAsync($"$0 service update --detach --label-rm swarm.volume.switch {Shop.Database}");
+        return
+        [
+            Trial.Duration("from the power cut to a completed order", trial.FirstCompletionAfter(lostAt) - lostAt),
+            Trial.Duration("lost writes according to the alert", loss),
+            new("lost orders outside that time", trial.Lost.Count(order => order.EndedAt < from || order.SentAt > from + loss)),
+        ];
+    }
+
+    [GeneratedRegex(@"Up to (\d+) seconds of writes are lost, from (.+?Z) on")]
+    private static partial Regex LostWrites();
+
     private static async Task<Figure[]> RecoverStandbyAsync(Trial trial)
     {
         // The standby must have some of this trial's orders, or nothing would show that it keeps them.
@@ -151,9 +209,9 @@ internal static class Events
         await trial.AwaitRecoveryAsync();
         await trial.RepairAsync();
 
-        // A request that hangs for another reason may still be open during a move, so only the time of its sending counts.
+        // A request that the floating address holds back during its own move arrives a second late, so the time of its answer counts.
         var others = trial.Failed.FindAll(order =>
-            !moves.Exists(move => order.SentAt > move.From - MoveMargin && order.SentAt < move.To + MoveMargin)
+            !moves.Exists(move => order.EndedAt > move.From - MoveMargin && order.EndedAt < move.To + MoveMargin)
         );
         moves.ForEach(move => Console.Error.WriteLine($"the database moved from {move.From:mm:ss.f} to {move.To:mm:ss.f}"));
         Console.Error.WriteLine($"failed at other times: {Trial.Describe(others)}");

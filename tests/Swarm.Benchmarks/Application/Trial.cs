@@ -47,6 +47,7 @@ internal sealed class Trial(Shop shop, Layout layout, Customers customers)
 
         var layout = await Layout.ChooseAsync(shop.Cluster, await shop.NodeOfAsync(Shop.Database), due);
         await shop.ArrangeAsync(layout);
+        await (due.PrepareAsync?.Invoke(shop) ?? Task.CompletedTask);
         if (due.Hits is not null)
         {
             await shop.Cluster.AwaitGoodStandingAsync(layout.Victim);
@@ -61,11 +62,14 @@ internal sealed class Trial(Shop shop, Layout layout, Customers customers)
         Console.Error.WriteLine($"{Now:HH:mm:ss.f} {due.Name}: {layout}");
         var trial = new Trial(shop, layout, customers);
         var own = await due.HappenAsync(trial);
+        var pages = customers.Pages.FindAll(page => page.EndedAt > trial._begin);
         return
         [
             Duration(Gap, trial.LongestGap()),
             new("failed requests", trial.Failed.Count),
             new("lost orders", trial.Lost.Count),
+            new("failed pages that need no database", pages.Count(page => page.Failure is not null)),
+            Duration("slowest of those pages", pages.Max(page => page.EndedAt - page.SentAt)),
             .. own,
         ];
     }

@@ -197,7 +197,8 @@ internal static class HostileRoutes
         new("POST", "/swarm/update", ["version", "rotateWorkerToken"], Cluster),
         new("GET", "/swarm/unlockkey", []),
         new("POST", "/swarm/unlock", [], """{"UnlockKey":"SWMKEY-1-x"}"""),
-        new("GET", "/swarm/consensus", ["digest"]),
+        new("GET", "/swarm/consensus", ["digest", "entries"]),
+        new("GET", "/swarm/consensus/managers", ["entries"]),
         new("POST", "/swarm/restore", ["dryRun"], Archive),
         new("GET", "/proxy", []),
         new(

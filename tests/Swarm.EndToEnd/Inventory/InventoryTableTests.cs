@@ -62,6 +62,7 @@ public sealed class InventoryTableTests : IAsyncLifetime
         "config rm",
         "context rm",
         "lab rm",
+        "lab snapshot rm",
         "network prune",
         "network rm",
         "registry user rm",

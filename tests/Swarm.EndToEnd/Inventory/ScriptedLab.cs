@@ -20,7 +20,10 @@ internal sealed class ScriptedLab : ScriptedCluster
     public override (string Namespace, string Address) Outside => (Lab.OutsideNamespace, $"10.77.{Lab.Record.Index}.1");
 
     protected override string MachineFunctions =>
-        $$"""lab() { swarm lab --lab {{Name}} "$@"; }; within() { env -C {{Lab.Paths("m1").Data.Replace("/m1/", "/$1/")}} sh -ec "$2"; }""";
+        $$"""lab() { swarm lab --lab {{Name}} "$@"; }; within() { env -C {{PathsOfM1.Data.Replace("/m1/", "/$1/")}} sh -ec "$2"; }""";
+
+    /// <summary>The pattern for all nodes. The lab need not have m1.</summary>
+    private LabPaths PathsOfM1 => _host.Paths(Name, "m1");
 
     /// <summary>Starts new machines, in place of any earlier ones.</summary>
     public async Task UpAsync(int managers, int workers, long? diskBytes = null)
@@ -45,7 +48,7 @@ internal sealed class ScriptedLab : ScriptedCluster
         Lab = await LabApi.UpAsync(_host, HasRealThresholds ? options with { TinyThresholds = null } : options, _ => { }, default);
     }
 
-    public override string HostOf(string node) => Lab.Paths("m1").DockerHost.Replace("/m1/", $"/{node}/");
+    public override string HostOf(string node) => PathsOfM1.DockerHost.Replace("/m1/", $"/{node}/");
 
     public override IPAddress AddressOf(string node) => Lab.Address(node);
 

@@ -14,6 +14,16 @@ public sealed class RecoveryTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _lab.DisposeAsync();
 
     [Fact]
+    public async Task Node_in_no_cluster_does_not_claim_a_recovery()
+    {
+        await _lab.UpAsync(managers: 1, workers: 0);
+        await _lab.RunAsync("swarm leave --force");
+
+        await _lab.RefuseAsync("swarm recover", "nothing to recover");
+        await _lab.ExpectAsync("swarm info", "inactive");
+    }
+
+    [Fact]
     public async Task Healthy_cluster_is_recovered_only_by_force_and_only_that_sets_logs_aside()
     {
         await _lab.UpAsync(managers: 3, workers: 0);

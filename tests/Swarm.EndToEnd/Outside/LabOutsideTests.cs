@@ -146,13 +146,23 @@ public sealed class LabOutsideTests : IDisposable
             swarm chaos run chaos.yaml --lab e2e-pull > report || true
             cat report >&2
             grep -o 'pulling .*' report
-            grep -c 'http web' chaos-reports/pull-1/junit.xml
+            grep -c 'name="http web' chaos-reports/pull-1/junit.xml
 
             echo 'services: {web: {build: {context: ., dockerfile_inline: "FROM 127.0.0.1:5000/page"}}}' > compose.yaml
             expected='cannot build .* its base image' fails swarm chaos run chaos.yaml --lab e2e-pull --offline
+
+            eval "$(swarm lab up e2e-engine --managers 1 --workers 0)"
+            swarm pull 127.0.0.1:5000/page >&2
+            swarm chaos run chaos.yaml --lab e2e-pull --offline > report || true
+            cat report >&2
+            grep -o 'copying .*' report
+            grep -c 'name="http web' chaos-reports/pull-1/junit.xml
             """
         );
-        Assert.Matches("^the lab is offline\npulling 127.0.0.1:5000/page\n1\ncannot build .* its base image$", output);
+        Assert.Matches(
+            "^the lab is offline\npulling 127.0.0.1:5000/page\n1\ncannot build .* its base image\ncopying 127.0.0.1:5000/page:latest\n1$",
+            output
+        );
     }
 
     [Fact]
