@@ -38,8 +38,21 @@ public sealed class LabMemberTests : IAsyncLifetime
         Assert.DoesNotContain("quorum", await _lab.RunAsync("lab kill m2 2>&1"), StringComparison.Ordinal);
         await _lab.ExpectAsync("swarm node inspect --format '{{.Spec.Role}} {{.Spec.Labels.zone}}' m3", "manager east");
         await _lab.ExpectAsync(Voters, "m1 m1,m2,m3.");
+        await _lab.ExpectAsync("swarm node inspect --format '{{.ManagerStatus.Reachability}}' m2", "unreachable");
         await _lab.RefuseAsync("lab rm m3", "loss of quorum");
         await _lab.ExpectAsync("lab rm --force m3 2>&1", "this ends the quorum");
+    }
+
+    [Fact]
+    public async Task Demotion_right_after_the_death_of_another_manager_keeps_the_quorum()
+    {
+        await _lab.UpAsync(managers: 3, workers: 0);
+
+        await _lab.RunAsync($"kill -STOP {await _lab.DaemonIdAsync("m2")}; swarm node demote m3 || true");
+
+        await _lab.ExpectAsync("swarm node inspect --format '{{.ManagerStatus.Reachability}}' m2", "unreachable");
+        await _lab.WriteThroughAsync("m1");
+        await _lab.ExpectAsync(Voters, "m1 m1,m2,m3.");
     }
 
     [Fact]

@@ -259,6 +259,24 @@ public abstract class ConsensusContractTests
     }
 
     [Fact]
+    public async Task A_member_that_has_just_stopped_is_not_confirmed()
+    {
+        await using var cluster = await ThreeAsync();
+        var leader = await cluster.LeaderAsync();
+        var stopped = cluster.Up.Keys.First(id => id != leader);
+        Assert.Empty(await UnconfirmedAsync());
+
+        await cluster.StopAsync(stopped);
+        Assert.Equal([stopped], await UnconfirmedAsync());
+
+        async Task<IEnumerable<string>> UnconfirmedAsync()
+        {
+            var asking = cluster[leader].Consensus.ConfirmMembersAsync(all => all.All(one => one.Reachable == true), default);
+            return (await cluster.Run(asking)).Where(member => member.Reachable != true).Select(member => member.NodeId);
+        }
+    }
+
+    [Fact]
     public async Task Only_the_leader_can_change_the_membership()
     {
         await using var cluster = await ThreeAsync();

@@ -17,6 +17,20 @@ public static class LeadershipTransfer
         return others > 0 && others + 1 > voters.Count / 2;
     }
 
+    /// <summary>Says why the successor cannot be elected, or returns <c>null</c>.</summary>
+    /// <param name="successor">Is empty if any other member will do.</param>
+    internal static string? Obstacle(IReadOnlyList<ConsensusMember> members, string leader, string successor)
+    {
+        if (members.Any(member => member.NodeId == successor && member.Reachable != true))
+        {
+            return $"manager {successor} cannot become the leader: it is unreachable";
+        }
+
+        return IsPossible(members, leader)
+            ? null
+            : "the leadership cannot be transferred: too few other managers are reachable to elect a new leader";
+    }
+
     /// <summary>
     /// Gives up the leadership and returns the node id of the next leader. On a follower, this only waits for a leader
     /// other than itself.

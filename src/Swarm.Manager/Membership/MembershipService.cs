@@ -270,7 +270,7 @@ public sealed class MembershipService(
         var leader = EnsureLeader();
         if (consensus.Members.Any(member => member.NodeId == nodeId))
         {
-            if (!Quorum.SurvivesWithout(consensus.Members, nodeId, leader))
+            if (!await Quorum.SurvivesWithoutAsync(consensus, nodeId, leader, stopping))
             {
                 throw new RpcFault(RpcStatus.FailedPrecondition, $"manager {nodeId} cannot leave: the cluster would lose its quorum");
             }
@@ -303,22 +303,15 @@ public sealed class MembershipService(
             return new TransferLeadershipResponse { LeaderId = leader };
         }
 
-        if (successor.Length > 0)
+        if (successor.Length > 0 && !IsVoter(successor))
         {
-            var member = consensus.Members.FirstOrDefault(one => one.NodeId == successor && one.Voter)
-                ?? throw new RpcFault(RpcStatus.NotFound, $"node {successor} is not a manager");
-            if (member.Reachable != true)
-            {
-                throw new RpcFault(RpcStatus.FailedPrecondition, $"manager {successor} cannot become the leader: it is unreachable");
-            }
+            throw new RpcFault(RpcStatus.NotFound, $"node {successor} is not a manager");
         }
 
-        if (!LeadershipTransfer.IsPossible(consensus.Members, leader))
+        var members = await consensus.ConfirmMembersAsync(some => LeadershipTransfer.Obstacle(some, leader, successor) is null, stopping);
+        if (LeadershipTransfer.Obstacle(members, leader, successor) is { } obstacle)
         {
-            throw new RpcFault(
-                RpcStatus.FailedPrecondition,
-                "the leadership cannot be transferred: too few other managers are reachable to elect a new leader"
-            );
+            throw new RpcFault(RpcStatus.FailedPrecondition, obstacle);
         }
 
         log.Transferring(leader);

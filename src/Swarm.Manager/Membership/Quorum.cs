@@ -1,4 +1,5 @@
 using Swarm.Store;
+using Swarm.Store.Consensus;
 
 namespace Swarm.Manager.Membership;
 
@@ -14,5 +15,13 @@ internal static class Quorum
         var rest = members.Where(member => member.Voter && member.NodeId != nodeId).ToList();
         var answering = rest.Count(member => member.NodeId == self || member.Reachable == true);
         return rest.Count > 0 && answering >= (rest.Count / 2) + 1;
+    }
+
+    /// <summary>Asks the others before a vote is taken away, because a manager that has just died still looks reachable.</summary>
+    internal static async Task<bool> SurvivesWithoutAsync(IConsensus consensus, string nodeId, string self, CancellationToken cancellation)
+    {
+        return Survives(await consensus.ConfirmMembersAsync(Survives, cancellation));
+
+        bool Survives(IReadOnlyList<ConsensusMember> members) => SurvivesWithout(members, nodeId, self);
     }
 }

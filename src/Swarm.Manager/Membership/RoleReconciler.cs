@@ -161,7 +161,9 @@ public sealed class RoleReconciler(
             return true;
         }
 
-        if (!Quorum.SurvivesWithout(consensus.Members, nodeId, self))
+        // Asking a manager that is known to be dead would hold up the other changes in each pass.
+        var looksSafe = Quorum.SurvivesWithout(consensus.Members, nodeId, self);
+        if (!looksSafe || !await Quorum.SurvivesWithoutAsync(consensus, nodeId, self, cancellation))
         {
             if (_postponed.Add(nodeId))
             {

@@ -103,6 +103,17 @@ public interface IConsensus : IPeerHandler, IAsyncDisposable
     ValueTask WaitForApplyAsync(long index, CancellationToken cancellation);
 
     /// <summary>
+    /// Leader only. Returns the members, of which only those are reachable that follow the log after this call has begun.
+    /// <see cref="Members"/> tells of the last heartbeat, since which a member may have died or returned.
+    /// </summary>
+    /// <param name="areEnough">Says when the caller need not wait for the others.</param>
+    /// <exception cref="NotLeadingException">This node is not the leader, or ceases to be.</exception>
+    Task<IReadOnlyList<ConsensusMember>> ConfirmMembersAsync(
+        Func<IReadOnlyList<ConsensusMember>, bool> areEnough,
+        CancellationToken cancellation
+    );
+
+    /// <summary>
     /// Leader only: brings the node up to date, then lets it vote. Returns false if it could not catch up or is already
     /// a member.
     /// </summary>

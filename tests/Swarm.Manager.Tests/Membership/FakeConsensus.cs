@@ -37,8 +37,19 @@ internal sealed class FakeConsensus(params string[] voters) : IConsensus
 
     internal int RunningChanges { get; private set; }
 
+    /// <summary>Members that are dead, although the leader has not noticed it yet.</summary>
+    internal HashSet<string> JustDied { get; } = [];
+
+    /// <summary>Members that answer again, although the leader has not noticed it yet.</summary>
+    internal HashSet<string> JustReturned { get; } = [];
+
     internal void SetReachable(string nodeId, bool reachable) =>
         _members = [.. _members.Select(member => member.NodeId == nodeId ? member with { Reachable = reachable } : member)];
+
+    public Task<IReadOnlyList<ConsensusMember>> ConfirmMembersAsync(
+        Func<IReadOnlyList<ConsensusMember>, bool> areEnough,
+        CancellationToken cancellation
+    ) => Task.FromResult<IReadOnlyList<ConsensusMember>>([.. _members.Select(member => member with { Reachable = Answers(member) })]);
 
     public async Task<bool> AddMemberAsync(string nodeId, CancellationToken cancellation)
     {
@@ -57,7 +68,7 @@ internal sealed class FakeConsensus(params string[] voters) : IConsensus
     {
         await AssertNotConcurrentAsync();
         var rest = _members.RemoveAll(member => member.NodeId == nodeId);
-        var reachable = rest.Count(member => member.NodeId == "self" || member.Reachable == true);
+        var reachable = rest.Count(Answers);
         Assert.True(reachable > rest.Count / 2, $"removing {nodeId} loses the quorum");
         _members = rest;
         return true;
@@ -90,6 +101,9 @@ internal sealed class FakeConsensus(params string[] voters) : IConsensus
     TimeSpan IConsensus.RoundTrip => TimeSpan.Zero;
 
     bool IConsensus.HearsMajority => false;
+
+    private bool Answers(ConsensusMember member) =>
+        member.Reachable == false ? JustReturned.Contains(member.NodeId) : !JustDied.Contains(member.NodeId);
 
     private async Task AssertNotConcurrentAsync()
     {

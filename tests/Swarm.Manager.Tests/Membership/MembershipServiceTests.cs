@@ -233,6 +233,49 @@ public sealed class MembershipServiceTests
     }
 
     [Fact]
+    public async Task Leave_does_not_count_on_a_manager_that_has_just_died()
+    {
+        await using var managers = Managers("self", "m2", "m3");
+        managers.Consensus.JustDied.Add("m2");
+        var fault = await Assert.ThrowsAsync<RpcFault>(() =>
+            managers.Service.LeaveManagerAsync(Caller("m3"), new LeaveManagerRequest(), managers.Token)
+        );
+        Assert.Contains("would lose its quorum", fault.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Leave_counts_on_a_manager_that_has_only_missed_the_last_heartbeat()
+    {
+        await using var managers = Managers("self", "m2", "m3");
+        managers.Consensus.SetReachable("m2", false);
+        managers.Consensus.JustReturned.Add("m2");
+        await managers.Service.LeaveManagerAsync(Caller("m3"), new LeaveManagerRequest(), managers.Token);
+        Assert.Equal(["self", "m2"], managers.Consensus.Members.Select(member => member.NodeId));
+    }
+
+    [Fact]
+    public async Task Leadership_is_offered_to_a_manager_that_has_only_missed_the_last_heartbeat()
+    {
+        await using var managers = Managers("self", "m2", "m3");
+        managers.Consensus.SetReachable("m2", false);
+        managers.Consensus.JustReturned.Add("m2");
+        var transfer = managers.Service.TransferLeadershipAsync(Caller("m3"), new() { Successor = "m2" }, managers.Token);
+        await managers.UntilAsync(() => transfer.IsCompleted || managers.Consensus.Transfers > 0, "the leader has decided");
+        Assert.Equal(1, managers.Consensus.Transfers);
+    }
+
+    [Fact]
+    public async Task Leadership_is_not_offered_to_a_manager_that_has_just_died()
+    {
+        await using var managers = Managers("self", "m2", "m3");
+        managers.Consensus.JustDied.Add("m2");
+        var transfer = managers.Service.TransferLeadershipAsync(Caller("m3"), new() { Successor = "m2" }, managers.Token);
+        await managers.UntilAsync(() => transfer.IsCompleted, "the leader has decided");
+        var fault = await Assert.ThrowsAsync<RpcFault>(() => transfer);
+        Assert.Contains("it is unreachable", fault.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Of_two_concurrent_leaves_only_the_safe_one_succeeds()
     {
         await using var managers = Managers("self", "m2", "m3", "m4");

@@ -40,6 +40,18 @@ public sealed class RoleReconcilerTests
     }
 
     [Fact]
+    public async Task Demotion_does_not_count_on_a_manager_that_has_just_died()
+    {
+        await using var managers = Managers("self", "m2", "m3");
+        managers.Consensus.JustDied.Add("m2");
+        await managers.SetDesiredRoleAsync("m3", NodeRole.Worker);
+        await managers.RunPassesAsync();
+        Assert.Equal(3, managers.Consensus.Members.Count);
+        managers.Consensus.JustDied.Clear();
+        await managers.UntilAsync(() => managers.Node("m3").Role == NodeRole.Worker, "m3 is a worker");
+    }
+
+    [Fact]
     public async Task Dead_manager_can_be_demoted()
     {
         await using var managers = Managers("self", "m2", "m3");

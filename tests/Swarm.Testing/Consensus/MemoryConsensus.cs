@@ -78,6 +78,11 @@ internal sealed class MemoryConsensus(MemoryCluster cluster, string nodeId, IRep
         return term;
     }
 
+    public Task<IReadOnlyList<ConsensusMember>> ConfirmMembersAsync(
+        Func<IReadOnlyList<ConsensusMember>, bool> areEnough,
+        CancellationToken cancellation
+    ) => Task.FromResult(Members);
+
     public Task<bool> AddMemberAsync(string member, CancellationToken cancellation) =>
         ChangeAsync(voters => voters.Contains(member) || !cluster.IsReachable(nodeId, member) ? null : [.. voters, member], cancellation);
 

@@ -45,6 +45,41 @@ public sealed partial class RaftConsensus
         }
     }
 
+    public async Task<IReadOnlyList<ConsensusMember>> ConfirmMembersAsync(
+        Func<IReadOnlyList<ConsensusMember>, bool> areEnough,
+        CancellationToken cancellation
+    )
+    {
+        var tenure = _tracker.Tenure;
+        if (!_tracker.Current.IsLeader)
+        {
+            throw new NotLeadingException();
+        }
+
+        var confirmations = _cluster.Members.ToDictionary(peer => peer.NodeId, peer => peer.ConfirmAsync());
+        _announcements.Set();
+
+        // A round that is under way may have to time out before the next begins.
+        using var timer = new CancellationTokenSource(_options.RequestTimeout + _limits.Current.AppendTimeout, _time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource([timer.Token, tenure, cancellation]);
+        try
+        {
+            await Task.WhenEach(confirmations.Values).AnyAsync(_ => areEnough(Confirmed()), linked.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            if (tenure.IsCancellationRequested)
+            {
+                throw new NotLeadingException();
+            }
+        }
+
+        return Confirmed();
+
+        IReadOnlyList<ConsensusMember> Confirmed() =>
+            [.. Members.Select(member => member with { Reachable = confirmations.GetValueOrDefault(member.NodeId)?.IsCompleted == true })];
+    }
+
     private async Task<ReadOnlyMemory<byte>> OnReadIndexAsync(CancellationToken cancellation)
     {
         if (_tracker.Current is not { IsLeader: true } leadership)

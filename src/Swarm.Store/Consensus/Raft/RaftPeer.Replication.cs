@@ -11,6 +11,7 @@ namespace Swarm.Store.Consensus.Raft;
 internal sealed partial class RaftPeer
 {
     private long _neededAfter = long.MaxValue;
+    private volatile TaskCompletionSource? _confirmation;
 
     /// <summary>The index after which this member needs the entries next. One that does not respond needs none.</summary>
     internal long NeededAfter
@@ -18,6 +19,10 @@ internal sealed partial class RaftPeer
         get => Volatile.Read(ref _neededAfter);
         private set => Volatile.Write(ref _neededAfter, value);
     }
+
+    /// <summary>Completes when a round that begins after this call leaves the member current, unless another call comes first.</summary>
+    internal Task ConfirmAsync() =>
+        IsRemote ? (_confirmation = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task : Task.CompletedTask;
 
     public async Task<Result<ReplicationStatus>> AppendEntriesAsync<TEntry, TList>(
         long term,
@@ -45,6 +50,7 @@ internal sealed partial class RaftPeer
             throw new MemberUnavailableException(this, $"manager {nodeId} did not respond in the election");
         }
 
+        var confirmation = _confirmation;
         var next = 0;
         var anyOfThisTerm = false;
         while (true)
@@ -94,6 +100,7 @@ internal sealed partial class RaftPeer
             if (next == entries.Count)
             {
                 Volatile.Write(ref _currentAt, shared.Time.GetTimestamp());
+                confirmation?.TrySetResult();
                 return anyOfThisTerm ? Answer(result.Term, HeartbeatResult.ReplicatedWithLeaderTerm, prevLogIndex) : result;
             }
 
