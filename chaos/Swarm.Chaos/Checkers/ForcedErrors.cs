@@ -93,7 +93,9 @@ internal sealed class ForcedErrors(ProbeSpec probe, StackEvidence stack, IReadOn
             return OutageRemedy.OfHang(_probed!.Name, fault.Hits[0].Service);
         }
 
-        var isEarly = !_probed!.HasHealthCheck && failed.Error!.Contains("refused", StringComparison.Ordinal);
-        return isEarly ? OutageRemedy.OfEarlyRequests(_probed.Name) : OutageRemedy.OfUpdate(fault);
+        // A server's own response may quote the error of one of its calls.
+        var isRefused = failed.Error!.Contains("refused", StringComparison.Ordinal) && !HttpQuestion.IsResponse(failed.Error);
+        var isEarly = isRefused && !_probed!.HasHealthCheck;
+        return isEarly ? OutageRemedy.OfEarlyRequests(_probed!.Name) : OutageRemedy.OfUpdate(fault);
     }
 }

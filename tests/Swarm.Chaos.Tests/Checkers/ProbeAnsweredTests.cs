@@ -166,6 +166,7 @@ public sealed class ProbeAnsweredTests
     [InlineData("pause", "db", 4, "no answer within 2 s", "web must give up on db sooner")]
     [InlineData("update", "web", 4, "Connection reset", "On SIGTERM")]
     [InlineData("update", "web", 4, "Connection refused", "Add a health check to web")]
+    [InlineData("update", "web", 4, "status 500, db: connection refused", "On SIGTERM")]
     public void Fault_excuses_only_the_errors_that_it_forces(string kind, string service, double at, string error, string? advice)
     {
         var samples = Samples(0, 0);
