@@ -16,6 +16,14 @@ public static class ReportFiles
 
     public static string Folder(string root, string scenario, long seed) => Path.Combine(root, $"{scenario}-{seed}");
 
+    /// <summary>Returns whether a path is the folder of a report, or the hidden lock beside one.</summary>
+    internal static bool IsOfReport(string path)
+    {
+        var isLock = Path.GetFileName(path).StartsWith('.') && Path.GetExtension(path) == ".lock";
+        var isFolder = File.Exists(Path.Combine(path, Data)) && File.Exists(Path.Combine(path, Page));
+        return isLock || isFolder;
+    }
+
     /// <summary>Reads the reports of shards in a folder and below it, except in hidden ones, where a run puts a report aside.</summary>
     /// <exception cref="RunException">The folder or a report cannot be read.</exception>
     public static IReadOnlyList<RunReport> ReadShards(string folder)

@@ -10,6 +10,9 @@ public sealed record ShardPart(Shard Shard, string WholeCommand)
     /// <summary>A digest of the whole run's faults, checks, configs and names of images. <c>null</c> without a run.</summary>
     public string? Plan { get; init; }
 
+    /// <summary>The ID of each image, or the digest of its sources if the shard has built it. <c>null</c> without a run.</summary>
+    public IReadOnlyDictionary<string, string>? Images { get; init; }
+
     /// <summary>Whether one of its faults has hit the application.</summary>
     public bool HasHit { get; init; }
 
@@ -30,14 +33,12 @@ public static class ShardMerge
     public static RunReport Of(IReadOnlyList<RunReport> reports)
     {
         var shards = reports.DistinctBy(report => (Number(report), report.StartedAt)).OrderBy(Number).ToList();
-        var (first, parts) = (shards[0], reports.Select(report => report.Part!).ToList());
-        var isMixed =
-            parts.CountBy(part => part.Shard.Count).Count() > 1 || parts.Select(part => part.Plan).OfType<string>().Distinct().Count() > 1;
-        if (isMixed || shards.CountBy(Number).Any(shard => shard.Value > 1))
+        var first = shards[0];
+        if (Mismatch(shards) is { } remedy)
         {
             throw new RunException(
                 $"the reports of {first.Scenario}, seed {first.Seed}, belong to different runs ({Starts(shards)}): "
-                    + "remove those of earlier runs, and give each shard the same scenario and flags"
+                    + $"remove those of earlier runs, and {remedy}"
             );
         }
 
@@ -59,6 +60,23 @@ public static class ShardMerge
         return merged with { Headline = headlines.MinBy(headline => headline!.Fault ?? int.MaxValue) };
 
         static int Rank(ServiceCall call) => call.Untested is null ? 0 : 1;
+    }
+
+    /// <summary>Says how to get shards of one run, or returns <c>null</c> if these are such.</summary>
+    private static string? Mismatch(List<RunReport> shards)
+    {
+        var parts = shards.ConvertAll(report => report.Part!);
+        var isMixed =
+            parts.CountBy(part => part.Shard.Count).Count() > 1 || parts.Select(part => part.Plan).OfType<string>().Distinct().Count() > 1;
+        if (isMixed || shards.CountBy(Number).Any(shard => shard.Value > 1))
+        {
+            return "give each shard the same scenario and flags";
+        }
+
+        var versions = parts.SelectMany(part => part.Images?.AsEnumerable() ?? []).Distinct().CountBy(image => image.Key);
+        return versions.FirstOrDefault(image => image.Value > 1).Key is { } changed
+            ? $"give each shard the same image {changed}. If it is built, .dockerignore must name the files that differ between them"
+            : null;
     }
 
     private static int Number(RunReport report) => report.Part!.Shard.Number;

@@ -51,6 +51,7 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
             }
         }
 
+        var sources = scenario.Choice.Shard is null ? null : images?.Sources(ReportFiles.IsOfReport);
         var wanted = LabOptions(images);
         options.Say($"starting lab {wanted.Name}");
         LabApi lab;
@@ -70,7 +71,7 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
         try
         {
             using var cluster = new ClusterAccess(lab, time, ClientNode);
-            return await presence.GuardAsync(token => RunInLabAsync(cluster, plan, images, token), cancellation);
+            return await presence.GuardAsync(token => RunInLabAsync(cluster, plan, images, sources, token), cancellation);
         }
         finally
         {
@@ -102,6 +103,7 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
         ClusterAccess cluster,
         IReadOnlyList<PlannedFault> plan,
         ImageSupply? images,
+        Dictionary<string, string>? sources,
         CancellationToken cancellation
     )
     {
@@ -118,6 +120,11 @@ public sealed class ChaosRun(Scenario scenario, long seed, RunOptions options, T
 
         options.Say("loading the images");
         await images!.LoadAsync(cluster, [.. cluster.Nodes], cancellation);
+        if (sources is not null)
+        {
+            run.Images = await images.IdentifyAsync(cluster, sources, cancellation);
+        }
+
         options.Say($"deploying {spec.File}");
         var (shell, networks) = await DeployAsync(spec, cluster, cancellation);
         await using var tests = networks is [_, var own] ? new TestNetwork(shell, own) : null;

@@ -12,6 +12,9 @@ namespace Swarm.Chaos.Running;
 /// <summary>The phases of a run on a lab that is ready. An interrupted run reports what it has.</summary>
 internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, ClusterAccess cluster, IReadOnlyList<PlannedFault> plan)
 {
+    /// <inheritdoc cref="ShardPart.Images"/>
+    public IReadOnlyDictionary<string, string>? Images { get; set; }
+
     public async Task<RunReport> TestClusterAsync(CancellationToken cancellation)
     {
         var history = ClusterTest.Clock(scenario, cluster.Time);
@@ -155,6 +158,7 @@ internal sealed class LabRun(Scenario scenario, long seed, RunOptions options, C
         return new ShardPart(shard, Command(whole))
         {
             Plan = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines)))),
+            Images = Images,
             HasHit = FaultsHappened.Check(injector.Events, hasStack: true).Verdict == Verdict.Held,
         };
     }

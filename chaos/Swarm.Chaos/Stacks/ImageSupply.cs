@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Swarm.Api.Client;
 using Swarm.Chaos.Access;
 using Swarm.Compose.Conversion;
@@ -16,6 +17,8 @@ public sealed class ImageSupply(Stack stack, IReadOnlyList<string> archives, Fun
 {
     /// <summary>The image that every node of a lab has.</summary>
     public const string Included = "busybox:latest";
+
+    private readonly HashSet<string> _built = [];
 
     /// <summary>Receives progress messages.</summary>
     public Action<string> Say { get; init; } = static _ => { };
@@ -81,6 +84,7 @@ public sealed class ImageSupply(Stack stack, IReadOnlyList<string> archives, Fun
                 if (!await images.HasAsync(build.Image, cancellation))
                 {
                     await images.BuildAsync(build.Image, build.Arguments, build.Variables, build.Input, cancellation);
+                    _built.Add(build.Image);
                 }
             }
         }
@@ -91,6 +95,30 @@ public sealed class ImageSupply(Stack stack, IReadOnlyList<string> archives, Fun
 
         LabImages For(IEnumerable<StackService> services) =>
             new(cluster.Lab, Say.Invoke) { Only = NodesFor(services), Bases = new MachineEngines(cluster.Lab.Host, engine) };
+    }
+
+    /// <summary>Returns the digests of the builds' sources. Call it before the run, whose tests may write files among them.</summary>
+    internal Dictionary<string, string> Sources(Func<string, bool> isOfRun) =>
+        stack.Builds.DistinctBy(build => build.Image).ToDictionary(build => build.Image, build => BuildSources.Digest(build, isOfRun));
+
+    /// <summary>Returns the ID of each image that was loaded, and the digest of the sources of each that was built.</summary>
+    internal async Task<Dictionary<string, string>> IdentifyAsync(
+        ClusterAccess cluster,
+        Dictionary<string, string> sources,
+        CancellationToken cancellation
+    )
+    {
+        var identities = new Dictionary<string, string>(sources);
+
+        // A name with a digest is an identity already, and the nodes may not have such an image yet.
+        foreach (var image in Fetched.Union(sources.Keys).Except(_built).Where(name => !name.Contains('@', StringComparison.Ordinal)))
+        {
+            var path = $"/images/{Uri.EscapeDataString(image)}/json";
+            using var json = JsonDocument.Parse(await cluster.Client(cluster.Managers[0]).BytesAsync(HttpMethod.Get, path, cancellation));
+            identities[image] = json.RootElement.GetProperty("Id").GetString()!;
+        }
+
+        return identities;
     }
 
     /// <summary>The first node gets all images, because builds and a scenario's commands use its engine.</summary>

@@ -10,7 +10,7 @@ namespace Swarm.Cli.Builds;
 /// <summary>Sends the context of a classic build as an archive. A remote context is a parameter of the request instead.</summary>
 internal static class ClassicContext
 {
-    private const string IgnoreFile = ".dockerignore";
+    private const string IgnoreFile = IgnoreList.FileName;
 
     /// <summary>Name in the archive for a Dockerfile outside the context.</summary>
     private const string AddedDockerfile = ".dockerfile.added";
@@ -51,7 +51,7 @@ internal static class ClassicContext
     /// <param name="name">The Dockerfile's path in the context, or `null` if it is elsewhere.</param>
     private static void Write(string root, string dockerfile, string? name, Stream output)
     {
-        var text = IgnoreTextOf(root, dockerfile);
+        var text = IgnoreList.TextOf(root, dockerfile);
         var ignored = IgnoreList.Parse(text ?? "");
         if (name is null)
         {
@@ -69,12 +69,6 @@ internal static class ClassicContext
         bool IsNeeded(string entry, bool isFolder) =>
             entry == IgnoreFile || entry == name || (isFolder && name?.StartsWith(entry + "/", StringComparison.Ordinal) == true);
     }
-
-    /// <summary>NAME.dockerignore next to the Dockerfile takes precedence over .dockerignore.</summary>
-    private static string? IgnoreTextOf(string root, string dockerfile) =>
-        new[] { dockerfile + IgnoreFile, Path.Combine(root, IgnoreFile) }.FirstOrDefault(File.Exists) is { } file
-            ? File.ReadAllText(file)
-            : null;
 
     private static void Add(Stream output, string name, byte[] content)
     {

@@ -8,6 +8,8 @@ namespace Swarm.Images.Dockerfiles;
 /// </summary>
 public sealed class IgnoreList
 {
+    public const string FileName = ".dockerignore";
+
     /// <summary>Maximum size of a .dockerignore in bytes.</summary>
     public const int MaxSize = 1 << 20;
 
@@ -25,6 +27,12 @@ public sealed class IgnoreList
 
     /// <summary>The patterns in order, without comments, surrounding white space and slashes.</summary>
     public IReadOnlyList<string> Lines => _lines;
+
+    /// <summary>Reads the patterns of a context. NAME.dockerignore next to the Dockerfile takes precedence over .dockerignore.</summary>
+    public static string? TextOf(string context, string dockerfile) =>
+        new[] { dockerfile + FileName, Path.Combine(context, FileName) }.FirstOrDefault(File.Exists) is { } file
+            ? File.ReadAllText(file)
+            : null;
 
     /// <exception cref="EngineException">400: a pattern is malformed, or there are too many.</exception>
     public static IgnoreList Parse(string text)

@@ -83,6 +83,21 @@ public sealed class ShardTests
         Assert.Throws<RunException>(() => ShardMerge.Of([second, second with { StartedAt = second.StartedAt.AddDays(1) }]));
     }
 
+    [Fact]
+    public void Report_of_an_earlier_image_is_refused()
+    {
+        using var folder = new StackFolder("");
+        foreach (var (number, web) in new[] { (1, "today"), (2, "yesterday") })
+        {
+            var report = Shard(number, Verdict.Held);
+            var images = new Dictionary<string, string> { ["db"] = "same", ["web"] = web };
+            ReportFiles.Write(folder.PathOf($"{number}"), report with { Part = report.Part! with { Images = images } });
+        }
+
+        var refusal = Assert.Throws<RunException>(() => ShardMerge.Of(ReportFiles.ReadShards(folder.PathOf(""))));
+        Assert.Contains("the same image web", refusal.Message, StringComparison.Ordinal);
+    }
+
     private static RunReport Shard(int number, Verdict verdict, params Gap[] gaps)
     {
         var part = new ShardPart(new Shard(number, 2), "whole")

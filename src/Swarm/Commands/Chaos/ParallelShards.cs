@@ -14,7 +14,10 @@ internal sealed class ParallelShards(CliContext cli, RunSettings settings, Scena
     {
         using var others = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var shards = Enumerable.Range(1, settings.Jobs).Select(number => new Shard(number, settings.Jobs));
-        return ShardMerge.Of(await Task.WhenAll(shards.Select(shard => Task.Run(() => RunAsync(shard, others, cancellation)))));
+        var reports = await Task.WhenAll(shards.Select(shard => Task.Run(() => RunAsync(shard, others, cancellation))));
+
+        // They are of one run, even if this command's own output has changed a build's context meanwhile.
+        return ShardMerge.Of([.. reports.Select(report => report with { Part = report.Part! with { Images = null } })]);
     }
 
     /// <param name="others">Ends the shards that are still in their faults.</param>
