@@ -41,6 +41,7 @@ public sealed class WholeSetTests : IAsyncLifetime
         await _lab.RunAsync(
             "cp -r b first; swarm backup b/ --all --keep 1 --exclude old --exclude /srv/up@w1; ls b/*-old_* b/path-srv-up-*"
         );
+        Assert.Contains("path srv-up-", await _lab.RunAsync("swarm backup b/ --list"));
         await _lab.RunAsync("cp -r first mixed; cp b/volume-db_* mixed/volume-db_*");
         await _lab.RefuseAsync("swarm restore mixed/ --all --verify", "not the backup that was saved under this name");
 

@@ -143,7 +143,14 @@ public sealed class BackupCommand(CliContext cli)
         var table = new TextTable("NAME", "CONTENT", "ORIGIN", "CREATED");
         foreach (var one in (await location.ListAsync(cancellation)).Where(name => name.Blob is null))
         {
-            table.Add($"{one}", one.Volume is null ? "cluster" : BackupInfo.SubjectOf(one.Volume), one.Origin, $"{one.Time:u}");
+            // A name has only an abbreviation of its path, which must not look like the path itself.
+            var content = one.Volume switch
+            {
+                null => "cluster",
+                ['/', .. var abbreviation] => $"path {abbreviation}",
+                var volume => BackupInfo.SubjectOf(volume),
+            };
+            table.Add($"{one}", content, one.Origin, $"{one.Time:u}");
         }
 
         table.Write(cli.Out, format);
