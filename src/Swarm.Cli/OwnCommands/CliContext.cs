@@ -35,9 +35,8 @@ public sealed class CliContext(TextWriter output, TextWriter error, TimeProvider
         new("--host", "-H")
         {
             Description =
-                "Engine to connect to: unix:///path or tcp://host:port (default: DOCKER_HOST, the current context, or "
-                + EngineEndpoint.Default
-                + ")",
+                "Engine to connect to: unix:///path, tcp://host:port or ssh://user@host "
+                + $"(default: DOCKER_HOST, the current context, or {EngineEndpoint.Default})",
             Recursive = true,
             HelpName = "host",
         };

@@ -20,7 +20,7 @@ internal sealed class LabContext(CliContext cli, LabHost host)
     public Option<string?> Name { get; } =
         new("--lab")
         {
-            Description = "Name of the lab (default: that of DOCKER_HOST, or else the one that was created or selected last)",
+            Description = "Name of the lab (default, except for 'down': that of DOCKER_HOST, or else the one created or selected last)",
             Recursive = true,
             HelpName = "name",
         };
