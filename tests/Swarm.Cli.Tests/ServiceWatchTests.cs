@@ -47,6 +47,17 @@ public sealed class ServiceWatchTests
         Assert.Equal(ServiceVerdict.Converged, Look(0.1, stable, Task("running")));
     }
 
+    [Theory]
+    [InlineData("running", "running")]
+    [InlineData("running", "remove")]
+    [InlineData("starting", "shutdown")]
+    public void Service_without_replicas_converges_when_its_task_has_stopped(string state, string desired)
+    {
+        var none = Replicated with { Spec = Replicated.Spec! with { Mode = new() { Replicated = new() { Replicas = 0 } } } };
+        Assert.Null(Look(0, none, Task(state, desired: desired)));
+        Assert.Equal(ServiceVerdict.Converged, Look(0.1, none, Task("shutdown", desired: "remove")));
+    }
+
     [Fact]
     public void Stable_revision_is_watched_in_a_slot_where_it_has_crashed()
     {

@@ -139,11 +139,7 @@ internal sealed class ServiceWait(Session session)
         try
         {
             service = await ServiceAsync(waited.Id, cancellation);
-            tasks = await Polling.AskAsync(
-                session,
-                () => _client.TasksAsync(cancellation, new("service", waited.Id), new("_up-to-date", "true")),
-                cancellation
-            );
+            tasks = await Polling.AskAsync(session, () => TasksAsync(service, cancellation), cancellation);
         }
         catch (EngineClientException e) when (e.Status == HttpStatusCode.NotFound)
         {
@@ -187,6 +183,20 @@ internal sealed class ServiceWait(Session session)
 
     private Task<Service> ServiceAsync(string id, CancellationToken cancellation) =>
         Polling.AskAsync(session, () => _client.ServiceAsync(id, cancellation), cancellation);
+
+    /// <summary>Without replicas, the tasks of any spec must stop, which a node that is down cannot report.</summary>
+    private async Task<IReadOnlyList<WireTask>> TasksAsync(Service service, CancellationToken cancellation)
+    {
+        KeyValuePair<string, string> ofService = new("service", service.ID);
+        if (service.Spec?.Mode?.Replicated?.Replicas != 0)
+        {
+            return await _client.TasksAsync(cancellation, ofService, new("_up-to-date", "true"));
+        }
+
+        var tasks = (await _client.TasksAsync(cancellation, ofService)).Where(WireFacts.HasContainer).ToList();
+        var nodes = tasks.Count == 0 ? [] : await _client.NodesAsync(cancellation);
+        return tasks.FindAll(task => nodes.Any(node => node.ID == task.NodeID && node.Status?.State != "down"));
+    }
 
     /// <summary>Returns the latest error of any task. After a rollback, the failed tasks belong to an earlier spec.</summary>
     private async Task<string?> LastErrorAsync(string id, CancellationToken cancellation) =>

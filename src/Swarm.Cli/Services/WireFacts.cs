@@ -50,9 +50,12 @@ internal static class WireFacts
             MayEnd = spec.TaskTemplate?.RestartPolicy?.Condition is "none" or "on-failure",
             IsRunOver = service.JobStatus?.Held == true && !isOnNode,
             IsUpdateDue = mayGetTasks && slots.Count == 0,
+            HasContainers = tasks.Any(HasContainer),
             UnknownOutcome = isAwaited ? "a task may still be running on a node that is down: swarm doctor names it" : null,
         };
     }
+
+    internal static bool HasContainer(TaskInspect task) => task.Status?.State is "starting" or "running";
 
     /// <summary>The API's times are in UTC.</summary>
     internal static DateTimeOffset Time(DateTime time) => new(time.Ticks, TimeSpan.Zero);

@@ -26,6 +26,9 @@ public sealed record ConvergenceFacts(DateTimeOffset Time, ServiceMode Mode, int
     /// <summary>Whether the orchestrator has yet to act on the spec, as when tasks of an earlier one run without an update.</summary>
     public bool IsUpdateDue { get; init; }
 
+    /// <summary>Whether a task of any slot, also of one that was scaled away, has a container on a node that is not down.</summary>
+    public bool HasContainers { get; init; }
+
     /// <summary>If it is a job whose task may still be running on a node that is down, this says so, with the remedy.</summary>
     public string? UnknownOutcome { get; init; }
 }

@@ -31,12 +31,16 @@ public static class StoredFacts
             RunsBySchedule = service.Job is not null && CronSettings.IsScheduled(service.Spec),
             IsRunOver = service.Job is { IsHeld: true } && !StackJobs.IsRunning(view, service),
             IsUpdateDue = service is { Job: null, Update: null } && HasOldTasks(view, service),
+            HasContainers = view.TasksOfService(service.Id).Any(task => HasContainer(view, task)),
             UnknownOutcome = JobTasks.WaitOf(view, service)?.Text,
         };
     }
 
     internal static bool HasOldTasks(StoreView view, Service service) =>
         view.TasksOfService(service.Id).Where(task => task.DesiredState <= TaskState.Running).Any(new SpecDrift(view, service).HasDrifted);
+
+    private static bool HasContainer(StoreView view, SwarmTask task) =>
+        task.Status.State is TaskState.Starting or TaskState.Running && !NodeHealth.IsLost(view.Nodes.Find(task.NodeId));
 
     private static int WantedOf(StoreView view, Service service) =>
         service.Spec.Mode switch
