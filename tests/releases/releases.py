@@ -70,7 +70,8 @@ def restore() -> None:
     with customers.downtime():
         run("swarm restore ../db.backup --volume shop_pgdata --replace")
     assert f"note_{release}" not in sql("select column_name from information_schema.columns where table_name = 'shop_order'")
-    release_with_migration(release)
+    deploy(fails=True).says("--allow-rejected")
+    release_with_migration(release, flags="--allow-rejected")
 
 
 def failing_migration() -> None:
@@ -159,13 +160,13 @@ def cancelled_command() -> None:
 
 
 def crashing_site() -> None:
-    """When the site is rolled back, the worker goes back with it."""
+    """When the site is rolled back, the worker and the job go back with it."""
     before, wsgi = code.number, Path("shop/wsgi.py")
     sound = wsgi.read_text()
     wsgi.write_text(f"import a_module_that_the_image_lacks\n{sound}")
     never_live.add(code.add_column())
     wsgi.write_text(sound)
-    deploy(fails=True).reports(migrate="ran", web="rolled back|failed", worker="rolled back", db="unchanged")
+    deploy(fails=True).reports(migrate="rolled back", web="rolled back|failed", worker="rolled back", db="unchanged")
     is_live(before)
     ends_with("failed")
     release_with_migration(code.commit())
