@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Swarm.Architecture.Tests;
+using Swarm.Networking.Nftables;
 using Swarm.Testing;
 
 namespace Swarm.Tests;
@@ -18,6 +19,14 @@ public sealed class InstallerTests
         done
         PATH=$PWD/stubs:$PATH rule=/etc/needrestart/conf.d/swarm.conf
         """;
+
+    [Fact]
+    public void Teardown_knows_each_kind_of_firewall_table()
+    {
+        var purposes = typeof(HostTables).GetFields().Select(field => field.GetRawConstantValue());
+        var script = File.ReadAllText(Path.Combine(Repository.Root, "eng/packaging/node/teardown"));
+        Assert.Contains($"swarm_({string.Join('|', purposes)})?$name", script, StringComparison.Ordinal);
+    }
 
     [Fact]
     public Task Installation_keeps_needrestart_from_the_daemon_until_it_is_purged() =>
