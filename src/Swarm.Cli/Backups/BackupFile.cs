@@ -79,6 +79,9 @@ internal sealed record SetMember(string Name, string Node, string File, int Free
 
     /// <summary>Whether no task had written to it.</summary>
     public bool IsUnwritten { get; init; }
+
+    /// <summary>Whether this warning of a manager about the set's state says that a task will wait for the member.</summary>
+    internal bool IsAwaitedIn(string warning) => warning.Contains($" waits for {Name}@{Node}, ", StringComparison.Ordinal);
 }
 
 [JsonSerializable(typeof(BackupInfo))]

@@ -60,6 +60,38 @@ public sealed class WholeSetTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Volume_on_a_lost_device_fails_the_restore_until_it_exists_again()
+    {
+        var createVolume = $"mkdir -p {Disk}/srv/hand; on w1 volume create -o type=none -o o=bind -o device=/srv/hand hand";
+        await _lab.RunAsync($"{createVolume}; {OnWorker} --name app --mount src=hand,dst=/v busybox sh -c 'echo ran >>/v/f; sleep 9000'");
+        await _lab.ExpectAsync("swarm node data w1", " hand ");
+        await _lab.RunAsync("swarm backup b/ --all");
+
+        await _lab.UpAsync(managers: 1, workers: 1);
+        await _lab.RefuseAsync("swarm restore b/ --all", "had driver options", "not restored: hand@w1");
+        await _lab.RunAsync($"{createVolume}; swarm restore b/ --all");
+        await _lab.ExpectAsync("swarm exec app cat /v/f", "ran\nran");
+    }
+
+    [Fact]
+    public async Task Diverged_copy_in_a_set_does_not_displace_the_data_of_its_service()
+    {
+        await _lab.RunAsync(
+            $"""
+            {OnWorker} --name db --mount src=vol,dst=/v busybox sleep 9000
+            swarm exec db sh -c 'echo old >/v/f'; swarm backup old.backup --volume vol; swarm restore old.backup
+            swarm exec db sh -c 'echo latest >/v/f'
+            """
+        );
+        await _lab.ExpectAsync("swarm node data m1", " vol ");
+        await _lab.RunAsync("swarm backup b/ --all");
+
+        await _lab.UpAsync(managers: 1, workers: 1);
+        Assert.Contains("Skipped volume vol, of which node m1 had another copy", await _lab.RunAsync("swarm restore b/ --all"));
+        await _lab.ExpectAsync("swarm exec db cat /v/f", "latest");
+    }
+
+    [Fact]
     public async Task Volumes_of_a_task_are_saved_at_one_moment_and_restored_together()
     {
         const string count = "n=0; while :; do n=$((n + 1)); touch /d/$n /e/$n; usleep 2000; done";

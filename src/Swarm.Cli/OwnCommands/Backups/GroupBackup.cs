@@ -105,8 +105,11 @@ internal sealed class GroupBackup(CliContext cli, EngineClient client, BackupWri
         }
 
         await ReceiveAsync(sources, export, outputs, cancellation);
-        var frozen = report.Duration ?? cli.Time.GetElapsedTime(start);
-        await cli.Out.WriteLineAsync($"Froze the containers of {names} for {frozen.TotalSeconds:0.00} s");
+        if (sources.Any(source => source.Users.Count > 0))
+        {
+            var frozen = report.Duration ?? cli.Time.GetElapsedTime(start);
+            await cli.Out.WriteLineAsync($"Froze the containers of {names} for {frozen.TotalSeconds:0.00} s");
+        }
     }
 
     private async Task ReceiveAsync(IReadOnlyList<VolumeSource> sources, Stream archives, Stream[] outputs, CancellationToken cancellation)

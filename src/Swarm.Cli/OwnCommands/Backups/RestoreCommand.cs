@@ -195,7 +195,7 @@ public sealed class RestoreCommand(CliContext cli)
         }
 
         var wanted = name ?? (volume is null ? "of a cluster" : $"of {BackupInfo.SubjectOf(volume)}");
-        return found.Select(one => $"{one.Origin} (until {one.Time:u})").ToList() switch
+        return found.ConvertAll(Describe) switch
         {
             [] => throw new CommandException(
                 $"{parsed.GetRequiredValue(_arguments.Location)} has no backup {wanted}"
@@ -204,5 +204,9 @@ public sealed class RestoreCommand(CliContext cli)
             [_] => $"{found[^1]}",
             var origins => throw new CommandException($"there are backups from {string.Join(" and ", origins)}: choose with --origin"),
         };
+
+        // A diverged copy may have been saved later than the service's data.
+        static string Describe(BackupName one) =>
+            $"{one.Origin} ({(one.Source?.IsOfService == true ? "a service's data, " : "")}until {one.Time:u})";
     }
 }

@@ -11,7 +11,14 @@ namespace Swarm.Cli.OwnCommands.Backups;
 /// Data that has survived is never replaced, and one failure does not hold up the other services.
 /// </summary>
 /// <param name="spareNode">Gets the data of hosts that this cluster lacks.</param>
-internal sealed class SetDataRestore(CliContext cli, EngineClient client, OpenBackups backups, string? spareNode)
+/// <param name="forecast">The warnings of a dry run with the set's state.</param>
+internal sealed class SetDataRestore(
+    CliContext cli,
+    EngineClient client,
+    OpenBackups backups,
+    string? spareNode,
+    IReadOnlyList<string> forecast
+)
 {
     private readonly NodeRestore _nodes = new(cli, client);
     private readonly List<(SetMember Member, string Node)> _placed = [];
@@ -26,26 +33,23 @@ internal sealed class SetDataRestore(CliContext cli, EngineClient client, OpenBa
             return;
         }
 
-        foreach (var member in members.Where(member => member is { File.Length: > 0, VolumeId: null } && !HasPlace(member)))
+        var omissions = members.ToLookup(member => OmissionOf(member, members));
+        foreach (var omitted in omissions.Where(group => group.Key is not null))
         {
-            var (reason, flag) = member.IsAnonymous
-                ? ("ended with its task", "--as NAME")
-                : ("has driver options, so its device keeps its data", "--node NODE");
-            await cli.Out.WriteLineAsync(
-                $"Skipped volume {member.Name}, which {reason}. If you need its backup: {CommandFor(member)} {flag}"
-            );
+            foreach (var member in omitted.Where(member => member is { File.Length: > 0, VolumeId: null }))
+            {
+                var (reason, flag) = omitted.Key!;
+                await cli.Out.WriteLineAsync(
+                    $"Skipped volume {member.Name}, {reason}. If you need its backup: {CommandFor(member)} {flag}"
+                );
+            }
         }
 
         var hosts = (await client.NodesAsync(cancellation)).Select(node => node.Description?.Hostname).ToHashSet();
         var copies = (await client.ClusterVolumesAsync(withSizes: false, cancellation)).Volumes;
         var surviving = copies.Where(copy => copy.State != "missing").Select(copy => copy.Name).ToHashSet();
         List<(SetMember Member, string Node)> lost = [];
-        foreach (
-            var freeze in members
-                .Where(HasPlace)
-                .GroupBy(member => member.Freeze)
-                .Where(same => same.Any(member => member.VolumeId is null))
-        )
+        foreach (var freeze in omissions[null].GroupBy(member => member.Freeze).Where(same => same.Any(member => member.VolumeId is null)))
         {
             var node = hosts.Contains(freeze.First().Node) ? freeze.First().Node : spareNode;
             await TryAsync([.. freeze], async () => lost.AddRange(await PlanAsync([.. freeze], node, surviving, cancellation)));
@@ -70,9 +74,28 @@ internal sealed class SetDataRestore(CliContext cli, EngineClient client, OpenBa
         }
     }
 
-    private static bool HasPlace(SetMember member) => member is { IsAnonymous: false, HasDriverOptions: false, IsUnwritten: false };
-
     private static string CommandFor(SetMember member) => $"swarm restore LOCATION --name {member.File}";
+
+    /// <summary>Says why a member gets no place on a node, or returns <c>null</c>.</summary>
+    private Omission? OmissionOf(SetMember member, IReadOnlyList<SetMember> all) =>
+        member switch
+        {
+            { IsAnonymous: true } => new("which ended with its task", "--as NAME"),
+            { IsUnwritten: true } => new("to which no task had written", "--as NAME"),
+
+            // A file server keeps its data, but a task waits for a device that may have been lost with its node.
+            { HasDriverOptions: true } when !forecast.Any(member.IsAwaitedIn) => new(
+                "which has driver options, and for whose data no task waits",
+                "--node NODE"
+            ),
+
+            // The managers would take this copy for data that has survived, and the service would continue with it.
+            { VolumeId: null } when all.Any(other => other.VolumeId is not null && other.Name == member.Name) => new(
+                $"of which node {member.Node} had another copy than its service's",
+                "--as NAME"
+            ),
+            _ => null,
+        };
 
     /// <summary>Returns the members of one freeze that are to be filled.</summary>
     /// <param name="surviving">The names of the volumes of which any node has a copy.</param>
@@ -131,7 +154,7 @@ internal sealed class SetDataRestore(CliContext cli, EngineClient client, OpenBa
     {
         try
         {
-            return await _nodes.HasFilesAsync(member.Name, node, needsDevice: false, cancellation);
+            return await _nodes.HasFilesAsync(member.Name, node, needsDevice: member.HasDriverOptions, cancellation);
         }
         catch (EngineClientException e) when (e.Status == HttpStatusCode.Conflict && member.File.Length > 0)
         {
@@ -176,4 +199,7 @@ internal sealed class SetDataRestore(CliContext cli, EngineClient client, OpenBa
             backups.Dispose();
         }
     }
+
+    /// <param name="Flag">What the command needs that restores the member anyway.</param>
+    private sealed record Omission(string Reason, string Flag);
 }

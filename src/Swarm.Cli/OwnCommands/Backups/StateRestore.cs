@@ -20,9 +20,10 @@ internal sealed class StateRestore(CliContext cli, EngineClient? client, bool is
         var target = isDryRun ? null : client;
 
         // Tasks need their images at once, but a cluster that refuses the state must not get them.
+        IReadOnlyList<string> forecast = [];
         if (target is not null)
         {
-            await target.RestoreStateAsync(bytes, dryRun: true, cancellation);
+            forecast = (await target.RestoreStateAsync(bytes, dryRun: true, cancellation)).Warnings;
         }
 
         var lost = await new ContentBackup(cli, backups.Location, state.Passphrase, set.Origin ?? "").RestoreAsync(
@@ -30,7 +31,7 @@ internal sealed class StateRestore(CliContext cli, EngineClient? client, bool is
             set,
             cancellation
         );
-        var ofNodes = target is null ? null : new SetDataRestore(cli, target, backups, spareNode);
+        var ofNodes = target is null ? null : new SetDataRestore(cli, target, backups, spareNode, forecast);
         if (ofNodes is not null)
         {
             await ofNodes.RestoreAsync(set.Data ?? [], cancellation);
@@ -142,8 +143,8 @@ internal sealed class StateRestore(CliContext cli, EngineClient? client, bool is
         );
 
         // The manager sees only the state, so it takes all data of nodes for missing.
-        var waits = members.Where(member => member.File.Length > 0).Select(member => $" waits for {member.Name}@{member.Node}, ").ToList();
-        await WarnAsync(result.Warnings.Where(warning => !waits.Exists(wait => warning.Contains(wait, StringComparison.Ordinal))));
+        var saved = members.Where(member => member.File.Length > 0).ToList();
+        await WarnAsync(result.Warnings.Where(warning => !saved.Exists(member => member.IsAwaitedIn(warning))));
     }
 
     private async Task WarnAsync(IEnumerable<string> warnings)
