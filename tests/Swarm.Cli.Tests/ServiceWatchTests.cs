@@ -59,6 +59,18 @@ public sealed class ServiceWatchTests
     }
 
     [Fact]
+    public void Service_without_replicas_waits_for_its_task_although_its_update_is_paused()
+    {
+        var none = Replicated with
+        {
+            Spec = Replicated.Spec! with { Mode = new() { Replicated = new() { Replicas = 0 } } },
+            UpdateStatus = new() { State = "paused", Message = "update paused" },
+        };
+        Assert.Null(Look(0, none, Task("running", desired: "remove")));
+        Assert.Equal(ServiceVerdict.Converged, Look(0.1, none, Task("shutdown", desired: "remove")));
+    }
+
+    [Fact]
     public void Stable_revision_is_watched_in_a_slot_where_it_has_crashed()
     {
         var (stable, restart) = (Replicated with { IsStable = true }, Task("running") with { Restarts = 1 });

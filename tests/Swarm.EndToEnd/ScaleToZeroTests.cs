@@ -37,6 +37,9 @@ public sealed class ScaleToZeroTests : IAsyncLifetime
         Assert.Equal("1", (await _lab.RunAsync($"swarm service scale shop_db=0 >/dev/null; {CountStops}")).Trim());
         Assert.Equal("2", (await _lab.RunAsync($"{{ {Deploy}; N=0 {Deploy}; }} >/dev/null 2>&1; {CountStops}")).Trim());
         await _lab.RunAsync($"{Deploy}; lab kill w1");
-        Assert.Contains("converged", await _lab.RunAsync("swarm service scale shop_db=0"));
+        await _lab.ExpectAsync("swarm node ls", "Down");
+        var output = await _lab.RunAsync("swarm service scale shop_db=0 2>&1");
+        Assert.Contains("shop_db.1 may still run: its node w1 is down", output);
+        Assert.Contains("converged", output);
     }
 }

@@ -155,7 +155,7 @@ internal static class ServiceEndpoints
         LabelFeatures
             .Warnings(spec, before)
             .OfType<string>()
-            .Concat(before is null ? Inheritance.Notices(view, spec) : [])
+            .Concat(before is null ? Inheritance.Notices(view, spec) : LastTasks.Notices(view, spec))
             .Concat(GuardedPorts.Notices(view.Nodes, spec, before))
             .Concat(DataRisks.Of(view, spec).Select(risk => risk.Printable()).Select(risk => $"{risk.Message}: {risk.Remedy}"));
 

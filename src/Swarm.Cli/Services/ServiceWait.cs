@@ -47,7 +47,7 @@ internal sealed class ServiceWait(Session session)
             var service = await ServiceAsync(id, cancellation);
             var name = service.Spec?.Name ?? id;
             var isScheduled = service.JobStatus is not null && service.Spec?.Labels?.ContainsKey(Model.CronLabel.Name) == true;
-            if (IsScaling && service.UpdateStatus is { State: "paused" or "rollback_paused" } paused)
+            if (IsScaling && !HasNoReplicas(service) && service.UpdateStatus is { State: "paused" or "rollback_paused" } paused)
             {
                 // Its tasks will not match its spec, however long the wait.
                 session.Warn($"service {name} is scaled with its earlier spec, and is not waited for: {paused.Message}");
@@ -181,6 +181,8 @@ internal sealed class ServiceWait(Session session)
         && service is { UpdateStatus: null, Spec: { TaskTemplate.Networks.Count: > 0 } spec }
         && spec.Labels?.ContainsKey(Model.DiscoveryLabel.Name) != true;
 
+    private static bool HasNoReplicas(Service service) => service.Spec?.Mode?.Replicated?.Replicas == 0;
+
     private Task<Service> ServiceAsync(string id, CancellationToken cancellation) =>
         Polling.AskAsync(session, () => _client.ServiceAsync(id, cancellation), cancellation);
 
@@ -188,7 +190,7 @@ internal sealed class ServiceWait(Session session)
     private async Task<IReadOnlyList<WireTask>> TasksAsync(Service service, CancellationToken cancellation)
     {
         KeyValuePair<string, string> ofService = new("service", service.ID);
-        if (service.Spec?.Mode?.Replicated?.Replicas != 0)
+        if (!HasNoReplicas(service))
         {
             return await _client.TasksAsync(cancellation, ofService, new("_up-to-date", "true"));
         }

@@ -53,7 +53,7 @@ internal sealed class ServiceWatch(bool isRollback, UpdateStatus? earlier = null
     private ServiceVerdict? MeaningOf(Verdict verdict, Service service)
     {
         var (name, update) = (service.Spec?.Name ?? service.ID, service.UpdateStatus);
-        if (update?.State is "paused" or "rollback_paused")
+        if (verdict.Standing == Standing.Halted && update?.State is "paused" or "rollback_paused")
         {
             return ServiceVerdict.FailedUpdate($"service {name}: {update.State.Replace('_', ' ')}: {verdict.Reason}");
         }

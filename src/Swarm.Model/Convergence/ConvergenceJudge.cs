@@ -37,10 +37,11 @@ public static class ConvergenceJudge
         {
             { RunsBySchedule: true } => (new Verdict(Standing.Converged, progress), progress),
             { UnknownOutcome: { } cause } => (new(Standing.Progressing, progress), new(progress.Done, progress.Wanted) { Problem = cause }),
-            { Update: { IsUnfinished: true } update } => (OfUpdate(update, progress), ByOrchestrator(update, progress)),
 
             // Users scale to zero to have the data to themselves, and a task may write until it has stopped.
             { Mode: ServiceMode.Replicated, Wanted: 0, HasContainers: true } => (new(Standing.Progressing, progress), new(0, 1)),
+            { Mode: ServiceMode.Replicated, Wanted: 0, Update.Phase: UpdatePhase.Paused } => (new(Standing.Converged, progress), progress),
+            { Update: { IsUnfinished: true } update } => (OfUpdate(update, progress), ByOrchestrator(update, progress)),
             _ => (OfTasks(facts, progress), progress),
         };
         if (verdict.Standing != Standing.Progressing)
