@@ -74,7 +74,7 @@ public sealed partial class VolumeTests
             Active("db").Single(task => task.NodeId.Length == 0).Status.Error
         );
         Assert.Equal($"the data of volume data is on node {home.Id}, which is down", Assert.Single(Conditions()).Message);
-        Assert.EndsWith("make sure that it is off", Assert.Single(Conditions()).Remedy);
+        Assert.StartsWith("bring the node back, or make sure that it is off and ", Assert.Single(Conditions()).Remedy);
         _world.Call(home.Link.Heal);
         Assert.Same(home, Run(Db));
         Assert.Empty(Conditions());

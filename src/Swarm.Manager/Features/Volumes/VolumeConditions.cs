@@ -116,7 +116,7 @@ internal static class VolumeConditions
             $"volume {name} {kind}: service {map.UsersOf(volume).First().ServiceName} uses the one on node {node}, "
                 + $"and there is another on {VolumeTexts.Candidates(map, diverged)}",
             $"check that the service has the right data. If not, `swarm volume recover {name} --existing --node {copy}` switches "
-                + $"to the newest other copy and keeps both. If so, `swarm volume discard --force {name} {copy}` deletes it"
+                + $"to that copy and keeps both. If so, `swarm volume discard --force {name} {copy}` deletes it"
         );
     }
 

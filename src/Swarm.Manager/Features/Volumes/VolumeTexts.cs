@@ -71,9 +71,9 @@ internal static class VolumeTexts
             ways.Add($"give up its data with {recover} --empty`");
         }
 
-        // A node that has only lost its network still runs the task.
+        // A node that has only lost its network still runs the task. That warning comes early, because a long text is cut.
         var mayRun = ways.Count > 1 && map.View.Nodes.Find(volume.NodeId)?.Status.State == NodeState.Down;
-        return string.Join(", or ", ways) + (mayRun ? "; before you give up the node, make sure that it is off" : "");
+        return mayRun ? $"{ways[0]}, or make sure that it is off and {string.Join(", or ", ways.Skip(1))}" : string.Join(", or ", ways);
     }
 
     internal static string ShortId(string copyId) => string.Concat(copyId.Take(6));
