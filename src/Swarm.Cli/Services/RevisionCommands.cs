@@ -23,7 +23,7 @@ internal static class RevisionCommands
                 { "Digest", "DIGEST", revision => revision.Image?.Split('@') is [_, var digest] ? Units.ShortId(digest) : "" },
                 { "Changes", "CHANGES", revision => string.Join(", ", revision.Changes) },
                 { "Outcome", "OUTCOME", revision => revision.Outcome },
-                { "Verdict", "OUTCOME", revision => revision.Rejected ? $"{revision.Outcome}, rejected" : revision.Outcome },
+                { "Verdict", "OUTCOME", OutcomeOf },
                 { "Role", "ROLE", RoleOf },
             };
             const string table = "{{.Revision}}\t{{.CreatedSince}}\t{{.Author}}\t{{.Image}}\t{{.Changes}}\t{{.Verdict}}\t{{.Role}}";
@@ -108,6 +108,14 @@ internal static class RevisionCommands
             ? $"staying at {target}, and rolling back only other settings: --to chooses another revision"
             : $"rolling back from revision {before.Revision} to {target}";
     }
+
+    private static string OutcomeOf(ServiceRevision revision) =>
+        revision switch
+        {
+            { Rejected: false } => revision.Outcome,
+            { Outcome: "" } => "rejected",
+            _ => $"{revision.Outcome}, rejected",
+        };
 
     private static string RoleOf(ServiceRevision revision) =>
         revision switch
