@@ -89,6 +89,8 @@ internal static class UpdateCommand
                     var found = await call.Session.Engine.ServiceAsync(name, call.Cancellation);
                     if (WouldOnlyContinue(found, replicas))
                     {
+                        // The last task may not have stopped yet.
+                        scaled.AddRange(replicas == 0 ? [name] : []);
                         return $"{name} has {replicas} replicas already, and its update stays paused";
                     }
 
