@@ -44,7 +44,7 @@ public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, Cop
     internal bool IsEmpty(string name)
     {
         var isEmpty = false;
-        WithData(name, data => isEmpty = !Directory.EnumerateFileSystemEntries(data).Any());
+        WithData(name, data => isEmpty = !VolumeStore.HasFiles(data));
         return isEmpty;
     }
 
@@ -55,12 +55,9 @@ public sealed class VolumeArchives(VolumeStore volumes, VolumeMounts mounts, Cop
             using var volumeLock = copyUp.LockAsync(data, cancellation).GetAwaiter().GetResult();
             var staged = new StagedContent(data);
             staged.Finish();
-            using (var folder = OpenRoot(data))
+            if (VolumeStore.HasFiles(data))
             {
-                if (Names(folder).Count > 0)
-                {
-                    throw EngineException.Conflict($"volume {name} is not empty");
-                }
+                throw EngineException.Conflict($"volume {name} is not empty");
             }
 
             // A volume with driver options is on another disk than its staged content, so both need the room.

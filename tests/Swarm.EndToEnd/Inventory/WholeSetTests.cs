@@ -62,7 +62,7 @@ public sealed class WholeSetTests : IAsyncLifetime
     [Fact]
     public async Task Volume_on_a_lost_device_fails_the_restore_until_it_exists_again()
     {
-        var createVolume = $"mkdir -p {Disk}/srv/hand; on w1 volume create -o type=none -o o=bind -o device=/srv/hand hand";
+        var createVolume = $"mkdir -p {Disk}/srv/hand/lost+found; on w1 volume create -o type=none -o o=bind -o device=/srv/hand hand";
         await _lab.RunAsync($"{createVolume}; {OnWorker} --name app --mount src=hand,dst=/v busybox sh -c 'echo ran >>/v/f; sleep 9000'");
         await _lab.ExpectAsync("swarm node data w1", " hand ");
         await _lab.RunAsync("swarm backup b/ --all");
@@ -87,8 +87,41 @@ public sealed class WholeSetTests : IAsyncLifetime
         await _lab.RunAsync("swarm backup b/ --all");
 
         await _lab.UpAsync(managers: 1, workers: 1);
+        await _lab.RefuseAsync("swarm restore old.backup; swarm restore b/ --all", "volume vol on node m1 was not its service's data");
+        await _lab.RunAsync("swarm volume rm vol");
         Assert.Contains("Skipped volume vol, of which node m1 had another copy", await _lab.RunAsync("swarm restore b/ --all"));
         await _lab.ExpectAsync("swarm exec db cat /v/f", "latest");
+    }
+
+    [Fact]
+    public async Task Services_with_one_name_for_different_volumes_each_get_their_own_data()
+    {
+        await _lab.RunAsync(
+            $"""
+            {OnWorker} --name db --mount src=vol,dst=/v busybox sleep 9000
+            {Create} --name each --mode global --constraint node.hostname==m1 --mount src=vol,dst=/v busybox sleep 9000
+            for name in db each; do swarm exec $name sh -c "echo of $name >/v/f"; done
+            """
+        );
+        await _lab.ExpectAsync("swarm node data m1", " vol ");
+        await _lab.RunAsync("swarm backup b/ --all");
+
+        await _lab.UpAsync(managers: 1, workers: 1);
+        await _lab.RunAsync("swarm restore b/ --all");
+        await _lab.ExpectAsync("swarm exec db cat /v/f; swarm exec each cat /v/f", "of db\nof each");
+    }
+
+    [Fact]
+    public async Task Data_of_two_hosts_is_not_mixed_on_one_node()
+    {
+        await _lab.RunAsync($"{Create} --name each --mode global --mount src=own,dst=/v busybox sh -c 'touch /v/f; sleep 9000'");
+        await _lab.ExpectAsync("swarm node data w1", " own ");
+        await _lab.ExpectAsync("swarm node data m1", " own ");
+        await _lab.RunAsync("swarm backup b/ --all");
+
+        await _lab.UpAsync(managers: 1, workers: 0);
+        const string restore = "swarm restore b/ --all --node m1";
+        await _lab.RefuseAsync($"{restore} || {restore}", "would share one place on node m1", "not restored: own@w1");
     }
 
     [Fact]

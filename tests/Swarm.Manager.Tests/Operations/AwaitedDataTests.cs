@@ -1,5 +1,6 @@
 using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Inventory;
+using Swarm.Manager.Operations.Backup;
 using Swarm.Model;
 using Swarm.Store;
 
@@ -7,6 +8,44 @@ namespace Swarm.Manager.Tests.Operations;
 
 public sealed class AwaitedDataTests
 {
+    [Fact]
+    public void Task_waits_for_a_volume_that_only_its_node_knew_to_be_on_a_file_server()
+    {
+        var mount = new Mount
+        {
+            Type = MountType.Volume,
+            Source = "share",
+            Target = "/v",
+        };
+        var spec = new ServiceSpec
+        {
+            Annotations = new() { Name = "db" },
+            Replicas = 1,
+            Task = new()
+            {
+                Container = new() { Image = "busybox", Mounts = [mount] },
+            },
+        };
+        var node = new Node
+        {
+            Description = new()
+            {
+                Hostname = "w1",
+                RunsProjects = true,
+                ReportsVolumes = true,
+            },
+            ServerData = ["db.1:share"],
+        };
+        var backup = new StateBackup
+        {
+            Cluster = new(),
+            Nodes = [node],
+            Services = [new Service { Spec = spec }],
+        };
+
+        Assert.Equal("share@w1", Assert.Single(new RestoredData(backup).Awaited()).Reference);
+    }
+
     [Theory]
     [InlineData("w1", false, "w1")]
     [InlineData("w1", null, "")]

@@ -1,5 +1,6 @@
 using System.Net;
 using Swarm.Api.Client;
+using Swarm.Api.Wire;
 using Swarm.Cli.Backups;
 using Swarm.Engine.Volumes;
 using Swarm.Images.Archives;
@@ -47,12 +48,16 @@ internal sealed class SetDataRestore(
 
         var hosts = (await client.NodesAsync(cancellation)).Select(node => node.Description?.Hostname).ToHashSet();
         var copies = (await client.ClusterVolumesAsync(withSizes: false, cancellation)).Volumes;
+        RefuseStaleSurvivors(members, copies);
         var surviving = copies.Where(copy => copy.State != "missing").Select(copy => copy.Name).ToHashSet();
         List<(SetMember Member, string Node)> lost = [];
         foreach (var freeze in omissions[null].GroupBy(member => member.Freeze).Where(same => same.Any(member => member.VolumeId is null)))
         {
-            var node = hosts.Contains(freeze.First().Node) ? freeze.First().Node : spareNode;
-            await TryAsync([.. freeze], async () => lost.AddRange(await PlanAsync([.. freeze], node, surviving, cancellation)));
+            await TryAsync([.. freeze], async () =>
+            {
+                RefuseSharedPlaces(freeze, omissions[null], NodeOf);
+                lost.AddRange(await PlanAsync([.. freeze], NodeOf(freeze.First()), surviving, cancellation));
+            });
         }
 
         foreach (var (member, node) in lost.OrderBy(pair => pair.Member.Name.Length))
@@ -63,6 +68,8 @@ internal sealed class SetDataRestore(
                 _placed.Add((member, node));
             });
         }
+
+        string? NodeOf(SetMember member) => hosts.Contains(member.Node) ? member.Node : spareNode;
     }
 
     /// <summary>Lets the tasks of the restored state start that wait for this data.</summary>
@@ -72,9 +79,43 @@ internal sealed class SetDataRestore(
         {
             await client.RecordRestoreAsync($"{member.Name}@{member.Node}", node, cancellation);
         }
+
+        _placed.Clear();
     }
 
     private static string CommandFor(SetMember member) => $"swarm restore LOCATION --name {member.File}";
+
+    /// <summary>If such a copy is the only one that has survived, the managers may take it for the data.</summary>
+    private static void RefuseStaleSurvivors(IReadOnlyList<SetMember> members, IReadOnlyList<ClusterVolume> copies)
+    {
+        foreach (var member in members.Where(member => member.IsNamesakeIn(members)))
+        {
+            if (copies.Where(copy => copy.Name == member.Name && copy.State == "local").ToList() is [var only] && only.Node == member.Node)
+            {
+                throw new CommandException(
+                    $"volume {member.Name} on node {member.Node} was not its service's data when the set was made, but may be taken for "
+                        + "it now. Back it up and remove it on that node, and run this again"
+                );
+            }
+        }
+    }
+
+    /// <summary>The files of one host would count as surviving data of the other.</summary>
+    private static void RefuseSharedPlaces(IEnumerable<SetMember> freeze, IEnumerable<SetMember> all, Func<SetMember, string?> nodeOf)
+    {
+        var clashes =
+            from member in freeze
+            let node = nodeOf(member)
+            where member.VolumeId is null && node is not null && node != member.Node
+            from other in all
+            where other.Name == member.Name && other.Node != member.Node && nodeOf(other) == node
+            select $"{member.Name} of {member.Node} and of {other.Node} would share one place on node {node}: "
+                + $"choose another node with {CommandFor(member)} --node NODE";
+        if (clashes.FirstOrDefault() is { } clash)
+        {
+            throw new CommandException(clash);
+        }
+    }
 
     /// <summary>Says why a member gets no place on a node, or returns <c>null</c>.</summary>
     private Omission? OmissionOf(SetMember member, IReadOnlyList<SetMember> all) =>
@@ -90,10 +131,7 @@ internal sealed class SetDataRestore(
             ),
 
             // The managers would take this copy for data that has survived, and the service would continue with it.
-            { VolumeId: null } when all.Any(other => other.VolumeId is not null && other.Name == member.Name) => new(
-                $"of which node {member.Node} had another copy than its service's",
-                "--as NAME"
-            ),
+            _ when member.IsNamesakeIn(all) => new($"of which node {member.Node} had another copy than its service's", "--as NAME"),
             _ => null,
         };
 
@@ -156,7 +194,8 @@ internal sealed class SetDataRestore(
         {
             return await _nodes.HasFilesAsync(member.Name, node, needsDevice: member.HasDriverOptions, cancellation);
         }
-        catch (EngineClientException e) when (e.Status == HttpStatusCode.Conflict && member.File.Length > 0)
+        catch (EngineClientException e)
+            when (e.Status == HttpStatusCode.Conflict && member is { File.Length: > 0, HasDriverOptions: false })
         {
             // A repeated restore finds the task running, and its data may have been empty all along.
             if (await HasFilesAsync(member, cancellation))

@@ -31,13 +31,17 @@ internal sealed class StateRestore(CliContext cli, EngineClient? client, bool is
             set,
             cancellation
         );
+
+        // Other services wait for these. They come after the tasks' volumes of the same names, whose data they would otherwise seem to be.
+        var members = set.Data ?? [];
+        var namesakes = members.Where(member => member.IsNamesakeIn(members) && forecast.Any(member.IsAwaitedIn)).ToList();
         var ofNodes = target is null ? null : new SetDataRestore(cli, target, backups, spareNode, forecast);
         if (ofNodes is not null)
         {
-            await ofNodes.RestoreAsync(set.Data ?? [], cancellation);
+            await ofNodes.RestoreAsync([.. members.Except(namesakes)], cancellation);
         }
 
-        await SendAsync(bytes, withContent: set.Content is not null, set.Data ?? [], cancellation);
+        await SendAsync(bytes, withContent: set.Content is not null, members, cancellation);
         await WarnAsync((set.Omitted ?? []).Select(name => $"not in the backup: {name}"));
         await WarnAsync(LaterBackups(set.DataFiles(), await backups.Location.ListAsync(cancellation)));
         if (target is null)
@@ -50,6 +54,8 @@ internal sealed class StateRestore(CliContext cli, EngineClient? client, bool is
             await ofNodes!.ReleaseAsync(cancellation);
             var whole = volumes.Where(volume => !ofNodes.Failed.Exists(member => member.VolumeId == volume.Key)).ToDictionary();
             await new VolumeRestore(cli, target).RestoreMissingAsync(whole, backups, cancellation);
+            await ofNodes.RestoreAsync(namesakes, cancellation);
+            await ofNodes.ReleaseAsync(cancellation);
         }
 
         if (ofNodes?.Failed is [_, ..] failed)

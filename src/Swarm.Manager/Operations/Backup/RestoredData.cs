@@ -71,7 +71,7 @@ internal sealed class RestoredData(StateBackup backup)
         ];
     }
 
-    /// <summary>A new machine may have an empty directory where the old one had mounted a file server, so such a path counts too.</summary>
+    /// <summary>A new machine may have an empty directory where the old one had mounted a file server, so that counts too.</summary>
     private IEnumerable<AwaitedData> RecordedBindMountsOf(Service service) =>
         from source in ServiceNeeds
             .Of(service)
@@ -80,7 +80,7 @@ internal sealed class RestoredData(StateBackup backup)
             .Distinct()
         let isOwned = MountClass
             .AllOf(service.Spec)
-            .Any(mount => mount is { Place: MountPlace.Path, IsOwned: true } && mount.Source == source)
+            .Any(mount => mount is { Place: MountPlace.Path or MountPlace.Volume, IsOwned: true } && mount.Source == source)
         from node in backup.Nodes
         from bind in node.BindData.Union(node.SharedBinds).Union(isOwned ? node.ServerData : []).Select(BindHome.Parse)
         where bind.Service == service.Spec.Annotations.Name && bind.Source == source
@@ -104,7 +104,15 @@ internal sealed class RestoredData(StateBackup backup)
         return from source in shared.Union(SourcesOf(service, DataKind.Volume))
             from node in backup.Nodes.Where(node => !node.LocalVolumes.IsEmpty)
             from name in ServiceNeeds.NamesOn(new VolumeMap(StoreView.Empty), service, source, node)
-            where node.LocalVolumes.Any(volume => volume.Name == name) && !recorded.Contains(name)
+            where node.LocalVolumes.Any(volume => volume.Name == name) && !Volumes().Any(volume => StandsFor(volume, name, node))
             select Awaited(service, source, name, node);
+
+        // Another service may have had its own volume of that name on another node.
+        bool StandsFor(ServiceVolume volume, string name, Node node)
+        {
+            var isOfService = volume.Users.Any(user => user.ServiceName == service.Spec.Annotations.Name);
+            var mayBeOnNode = volume.NodeId.Length == 0 || volume.NodeId == node.Id;
+            return volume.Name == name && (isOfService || mayBeOnNode);
+        }
     }
 }

@@ -60,8 +60,8 @@ public sealed class ClusterPaths(IObjectStore store, INodeWorkClient client)
     /// <summary>Returns whether a node has files there, or <c>null</c> if it does not respond.</summary>
     public async Task<bool?> HasAsync(Node node, AwaitedData data, CancellationToken cancellation)
     {
-        MountSourcesRequest request = data.IsPath ? new() { Paths = [data.Name], NeedsFiles = true } : new() { Volumes = [data.Name] };
-        return !(await AskAsync(node, request, cancellation))?.WithData.IsEmpty;
+        MountSourcesRequest request = data.IsPath ? new() { Paths = [data.Name] } : new() { Volumes = [data.Name] };
+        return !(await AskAsync(node, request with { NeedsFiles = true }, cancellation))?.WithData.IsEmpty;
     }
 
     /// <summary>Returns whether some nodes respond, and none of those keeps its own data in a path or a volume.</summary>
