@@ -29,6 +29,7 @@ public sealed class AlertTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait(Needs.Name, Needs.Night)]
     public async Task A_lost_leader_and_a_bad_update_reach_all_receivers_without_output_or_variables()
     {
         await Nodes.RunAsync(

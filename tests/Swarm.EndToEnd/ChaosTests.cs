@@ -48,6 +48,7 @@ public sealed class ChaosTests : IAsyncLifetime
     [InlineData("no-leader")]
     [InlineData("cloned-worker")]
     [InlineData("disk-set-back")]
+    [Trait(Needs.Name, Needs.Night)]
     public async Task Cluster_copes_with_a_half_broken_node(string scenario)
     {
         var run = await Shell.RunAsync(

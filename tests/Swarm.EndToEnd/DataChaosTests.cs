@@ -32,6 +32,7 @@ public sealed class DataChaosTests : IDisposable
     }
 
     [Fact]
+    [Trait(Needs.Name, Needs.Night)]
     public async Task Faults_add_up_and_damaged_or_abandoned_data_is_found()
     {
         await File.WriteAllTextAsync(
@@ -92,6 +93,7 @@ public sealed class DataChaosTests : IDisposable
     }
 
     [Fact]
+    [Trait(Needs.Name, Needs.Night)]
     public Task Gallery_finds_two_bugs_and_their_twins_hold() =>
         Task.WhenAll(ScoreAsync("pay-twice", " stored more than once"), ScoreAsync("transfer", "another total than 10000"));
 

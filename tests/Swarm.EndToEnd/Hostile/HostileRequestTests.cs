@@ -33,6 +33,7 @@ public sealed class HostileRequestTests(ITestOutputHelper output) : IAsyncLifeti
     public async ValueTask DisposeAsync() => await _node.DisposeAsync();
 
     [Fact]
+    [Trait(Needs.Name, Needs.Night)]
     public async Task Hostile_requests_get_error_responses_and_leak_nothing()
     {
         var daemon = _node.DaemonPid;

@@ -18,6 +18,7 @@ public sealed class BuildCacheTests
     [InlineData("fake ld 'echo another linker'", "built")]
     [InlineData("truncate -s 1 cache/swarm/builds/*/swarm", "built")]
     [InlineData("rm cache/swarm/builds/*/SHA256SUMS", "built")]
+    [Trait(Needs.Name, Needs.Night)]
     public Task Second_clone_builds_only_what_the_cache_lacks(string change, string second) =>
         ExpectAsync($"again; {change}; again; again", $"built\n{second}\ntook");
 

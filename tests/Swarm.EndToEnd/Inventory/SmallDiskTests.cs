@@ -19,6 +19,7 @@ public sealed class SmallDiskTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _lab.DisposeAsync();
 
     [Fact]
+    [Trait(Needs.Name, Needs.Night)]
     public async Task Builds_and_pushes_never_fill_the_disk_and_take_nothing_that_is_needed()
     {
         var image = $"{await _lab.OpenRegistryAsync()}/team/shop";

@@ -13,6 +13,7 @@ public sealed class InterruptedJoinTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Trait(Needs.Name, Needs.Night)]
     public async Task Cluster_has_a_leader_again_and_the_same_command_succeeds(int seed)
     {
         var random = new Random(seed);

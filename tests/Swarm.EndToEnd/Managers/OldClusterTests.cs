@@ -96,6 +96,7 @@ public sealed class OldClusterTests
     }
 
     [Fact]
+    [Trait(Needs.Name, Needs.Night)]
     public async Task Join_that_times_out_deletes_its_identity_only_if_the_leader_confirms_that_it_has_no_vote()
     {
         await using var nodes = new ScriptedLab();

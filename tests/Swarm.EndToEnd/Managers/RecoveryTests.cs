@@ -167,6 +167,7 @@ public sealed class RecoveryTests : IAsyncDisposable
     }
 
     [Fact]
+    [Trait(Needs.Name, Needs.Night)]
     public async Task Worker_of_a_later_recovery_is_not_ready_until_a_forced_one_takes_it_back()
     {
         await _lab.UpAsync(managers: 3, workers: 1);
@@ -199,6 +200,7 @@ public sealed class RecoveryTests : IAsyncDisposable
     }
 
     [Fact]
+    [Trait(Needs.Name, Needs.Night)]
     public async Task Worker_follows_neither_a_removed_manager_that_recovered_unaware_nor_its_successor()
     {
         await RemoveManagerAsync();

@@ -36,6 +36,7 @@ public sealed partial class ProjectLifeTests(ITestOutputHelper output) : Project
     [Theory]
     [Trait("Needs", "Native")]
     [MemberData(nameof(Seeds))]
+    [Trait(Needs.Name, Needs.Night)]
     public async Task No_written_file_is_lost_and_success_means_that_the_edits_have_arrived(int seed)
     {
         _random = new Random(seed);

@@ -21,6 +21,7 @@ public sealed class PageViewTests(SmallLabFixture lab) : PageTest(lab), IClassFi
         """;
 
     [Fact]
+    [Trait(Needs.Name, Needs.Night)]
     public async Task Each_view_passes_axe_fits_a_phone_and_loads_nothing_from_elsewhere()
     {
         bool[] outcomes = [await DeployAsync("good"), await DeployAsync("typo"), await DeployAsync("good")];

@@ -14,6 +14,7 @@ public sealed class YearTests(ITestOutputHelper output)
 
     /// <summary>A year mostly waits, so several seeds run side by side.</summary>
     [Fact]
+    [Trait(Needs.Name, Needs.Night)]
     public async Task Cluster_keeps_its_laws_through_the_months()
     {
         var years = Setting("SWARM_YEAR_SEEDS")
