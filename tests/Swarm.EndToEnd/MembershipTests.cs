@@ -197,9 +197,9 @@ public sealed class MembershipTests
         );
 
         // The lost manager may be demoted, then one of the remaining two, but not the last.
-        await lab.DockerOkAsync("m1", "node", "demote", "m3");
+        await lab.SetRoleAsync("m1", "m3", "worker");
         await lab.WaitForManagersAsync("m1", "m1", "m2");
-        await lab.DockerOkAsync("m1", "node", "demote", "m2");
+        await lab.SetRoleAsync("m1", "m2", "worker");
         await lab.WaitForManagersAsync("m1", "m1");
         Assert.Contains(
             "attempting to demote the last manager of the swarm",

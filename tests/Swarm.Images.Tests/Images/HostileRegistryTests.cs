@@ -155,8 +155,10 @@ public sealed class HostileRegistryTests
         Assert.StartsWith("no space left on device: ", error.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Concurrent_pulls_share_downloads_and_survive_a_cancelled_one()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Concurrent_pulls_share_downloads_and_survive_a_cancelled_one(bool cancelsFirst)
     {
         using var fixture = await ImageFixture.OpenAsync();
         var image = FakeImage.Of([Tar.Of(Tar.File("a", "x")).ToArray()]);
@@ -185,13 +187,19 @@ public sealed class HostileRegistryTests
         var first = fixture.Images.PullAsync($"{registry.Host}/a:1", null, Count, cancelled.Token);
         var second = fixture.Images.PullAsync($"{registry.Host}/b:1", null, Count, default);
         await Task.WhenAll(requested.Task, bothWait.Task).WaitAsync(Limit);
-        await cancelled.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first).WaitAsync(Limit);
-        resume.SetResult();
-        await second.WaitAsync(Limit);
+        if (cancelsFirst)
+        {
+            await cancelled.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first).WaitAsync(Limit);
+        }
 
-        Assert.Single(image.Requested, digest => digest == image.LayerDigests[0]);
-        Assert.Equal($"{registry.Host}/b:1", Assert.Single(Assert.Single(fixture.Images.List()).RepoTags));
+        resume.SetResult();
+        await Task.WhenAll(cancelsFirst ? [second] : [first, second]).WaitAsync(Limit);
+
+        // A pull reports a layer just before it joins the download, which the cancellation may end in between.
+        Assert.InRange(image.Requested.Count(digest => digest == image.LayerDigests[0]), 1, cancelsFirst ? 2 : 1);
+        string[] names = cancelsFirst ? ["b"] : ["a", "b"];
+        Assert.Equal(names.Select(name => $"{registry.Host}/{name}:1"), Assert.Single(fixture.Images.List()).RepoTags.Order());
     }
 
     [Fact]
