@@ -52,6 +52,7 @@ internal static class BackupEndpoints
                 Secrets = report.Secrets,
                 Configs = report.Configs,
                 Warnings = report.Warnings,
+                Awaited = report.Awaited,
             },
             AutomationJson.Default.RestoreResult
         );

@@ -80,12 +80,8 @@ internal sealed record SetMember(string Name, string Node, string File, int Free
     /// <summary>Whether no task had written to it.</summary>
     public bool IsUnwritten { get; init; }
 
-    /// <summary>Whether it is a node's own volume with the name of a task's volume, such as a diverged copy.</summary>
-    internal bool IsNamesakeIn(IEnumerable<SetMember> set) =>
-        VolumeId is null && set.Any(other => other.VolumeId is not null && other.Name == Name);
-
-    /// <summary>Whether this warning of a manager about the set's state says that a task will wait for the member.</summary>
-    internal bool IsAwaitedIn(string warning) => warning.Contains($" waits for {Name}@{Node}, ", StringComparison.Ordinal);
+    /// <summary>The name under which the managers wait for it.</summary>
+    internal string Reference => $"{Name}@{Node}";
 }
 
 [JsonSerializable(typeof(BackupInfo))]

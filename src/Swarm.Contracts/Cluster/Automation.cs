@@ -71,6 +71,9 @@ public sealed record RestoreResult
     public int Secrets { get; init; }
     public int Configs { get; init; }
     public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>The paths and local volumes for which tasks will wait, as NAME@HOST.</summary>
+    public IReadOnlyList<string>? Awaited { get; init; }
 }
 
 /// <summary>JSON types of schedules, automatic updates, backups and the audit trail.</summary>

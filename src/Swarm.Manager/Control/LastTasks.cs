@@ -16,7 +16,7 @@ public static class LastTasks
         }
 
         return from task in view.TasksOfService(service.Id)
-            where task.Status.State is TaskState.Starting or TaskState.Running
+            where NodeHealth.HasContainer(task)
             let node = view.Nodes.Find(task.NodeId)
             where node is not null && NodeHealth.IsLost(node)
             select $"{spec.Annotations.Name}.{task.Slot} may still run: its node {TerminalText.Printable(node.Description.Hostname)} "

@@ -32,6 +32,9 @@ public static class NodeHealth
         || task.Status.State < TaskState.Assigned
         || (IsLost(view.Nodes.Find(task.NodeId)) && !JobTasks.MayBeRunning(view, task));
 
+    /// <summary>Returns whether the task had a container at its last report.</summary>
+    internal static bool HasContainer(SwarmTask task) => task.Status.State is TaskState.Starting or TaskState.Running;
+
     /// <summary>Returns whether the node has said that the task's container has ended, but not yet how.</summary>
     internal static bool HasLost(Node node, SwarmTask task) =>
         task.Status.Container is { } container && node.Status.EndedContainers.Contains(container.ContainerId);

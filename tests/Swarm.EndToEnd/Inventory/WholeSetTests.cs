@@ -88,6 +88,7 @@ public sealed class WholeSetTests : IAsyncLifetime
 
         await _lab.UpAsync(managers: 1, workers: 1);
         await _lab.RefuseAsync("swarm restore old.backup; swarm restore b/ --all", "volume vol on node m1 was not its service's data");
+        await _lab.RefuseAsync("swarm restore b/ --all --dry-run", "volume vol on node m1 was not its service's data");
         await _lab.RunAsync("swarm volume rm vol");
         Assert.Contains("Skipped volume vol, of which node m1 had another copy", await _lab.RunAsync("swarm restore b/ --all"));
         await _lab.ExpectAsync("swarm exec db cat /v/f", "latest");
@@ -100,6 +101,7 @@ public sealed class WholeSetTests : IAsyncLifetime
             $"""
             {OnWorker} --name db --mount src=vol,dst=/v busybox sleep 9000
             {Create} --name each --mode global --constraint node.hostname==m1 --mount src=vol,dst=/v busybox sleep 9000
+            swarm service update -q --constraint-rm node.hostname==w1 db
             for name in db each; do swarm exec $name sh -c "echo of $name >/v/f"; done
             """
         );
@@ -107,7 +109,11 @@ public sealed class WholeSetTests : IAsyncLifetime
         await _lab.RunAsync("swarm backup b/ --all");
 
         await _lab.UpAsync(managers: 1, workers: 1);
-        await _lab.RunAsync("swarm restore b/ --all");
+
+        // This leaves only the node of the other service for the volume of db.
+        await _lab.RunAsync("swarm node update --availability pause w1");
+        await _lab.RefuseAsync("swarm restore b/ --all", "another service has its volume vol on node m1", "not restored: vol@m1");
+        await _lab.RunAsync("swarm node update --availability active w1; swarm volume move vol w1; swarm restore b/ --all");
         await _lab.ExpectAsync("swarm exec db cat /v/f; swarm exec each cat /v/f", "of db\nof each");
     }
 

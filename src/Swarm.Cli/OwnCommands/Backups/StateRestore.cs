@@ -20,25 +20,19 @@ internal sealed class StateRestore(CliContext cli, EngineClient? client, bool is
         var target = isDryRun ? null : client;
 
         // Tasks need their images at once, but a cluster that refuses the state must not get them.
-        IReadOnlyList<string> forecast = [];
-        if (target is not null)
-        {
-            forecast = (await target.RestoreStateAsync(bytes, dryRun: true, cancellation)).Warnings;
-        }
-
+        var members = set.Data ?? [];
+        var places = client is null ? null : await PlaceAsync(client, bytes, members, spareNode, cancellation);
         var lost = await new ContentBackup(cli, backups.Location, state.Passphrase, set.Origin ?? "").RestoreAsync(
             target,
             set,
             cancellation
         );
 
-        // Other services wait for these. They come after the tasks' volumes of the same names, whose data they would otherwise seem to be.
-        var members = set.Data ?? [];
-        var namesakes = members.Where(member => member.IsNamesakeIn(members) && forecast.Any(member.IsAwaitedIn)).ToList();
-        var ofNodes = target is null ? null : new SetDataRestore(cli, target, backups, spareNode, forecast);
+        // This data comes before the state, so that no task finds its place empty.
+        var ofNodes = target is null ? null : new SetDataRestore(cli, target, backups, places!);
         if (ofNodes is not null)
         {
-            await ofNodes.RestoreAsync([.. members.Except(namesakes)], cancellation);
+            await ofNodes.RestoreAsync(places!.Early, cancellation);
         }
 
         await SendAsync(bytes, withContent: set.Content is not null, members, cancellation);
@@ -54,21 +48,44 @@ internal sealed class StateRestore(CliContext cli, EngineClient? client, bool is
             await ofNodes!.ReleaseAsync(cancellation);
             var whole = volumes.Where(volume => !ofNodes.Failed.Exists(member => member.VolumeId == volume.Key)).ToDictionary();
             await new VolumeRestore(cli, target).RestoreMissingAsync(whole, backups, cancellation);
-            await ofNodes.RestoreAsync(namesakes, cancellation);
+            await ofNodes.RestoreAsync(places!.Late, cancellation);
             await ofNodes.ReleaseAsync(cancellation);
         }
 
         if (ofNodes?.Failed is [_, ..] failed)
         {
-            throw new CommandException(
-                $"this data is not restored: {string.Join(", ", failed.Select(member => $"{member.Name}@{member.Node}"))}"
-            );
+            throw new CommandException($"this data is not restored: {string.Join(", ", failed.Select(member => member.Reference))}");
         }
 
         if (lost > 0)
         {
             throw new CommandException($"the backup lacks {Plural.Of(lost, "blob")} of images or sent files");
         }
+    }
+
+    /// <exception cref="CommandException">A volume of this cluster is in the way.</exception>
+    private async Task<SetPlaces> PlaceAsync(
+        EngineClient target,
+        byte[] state,
+        IReadOnlyList<SetMember> members,
+        string? spareNode,
+        CancellationToken cancellation
+    )
+    {
+        var awaited = (await target.RestoreStateAsync(state, dryRun: true, cancellation)).Awaited;
+        var hosts = (await target.NodesAsync(cancellation)).Select(node => node.Description?.Hostname).ToHashSet();
+        var places = new SetPlaces(members, awaited ?? [], hosts, spareNode);
+        if (places.RefusalBeside((await target.ClusterVolumesAsync(withSizes: false, cancellation)).Volumes) is { } refusal)
+        {
+            throw new CommandException(refusal);
+        }
+
+        foreach (var line in places.Skipped)
+        {
+            await cli.Out.WriteLineAsync(line);
+        }
+
+        return places;
     }
 
     /// <summary>Without its tag on a manager, the next deployment would look for an image in a registry.</summary>
@@ -149,8 +166,8 @@ internal sealed class StateRestore(CliContext cli, EngineClient? client, bool is
         );
 
         // The manager sees only the state, so it takes all data of nodes for missing.
-        var saved = members.Where(member => member.File.Length > 0).ToList();
-        await WarnAsync(result.Warnings.Where(warning => !saved.Exists(member => member.IsAwaitedIn(warning))));
+        var waits = members.Where(member => member.File.Length > 0).Select(member => $" waits for {member.Reference}, ").ToList();
+        await WarnAsync(result.Warnings.Where(warning => !waits.Exists(wait => warning.Contains(wait, StringComparison.Ordinal))));
     }
 
     private async Task WarnAsync(IEnumerable<string> warnings)

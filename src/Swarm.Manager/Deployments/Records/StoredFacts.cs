@@ -40,7 +40,7 @@ public static class StoredFacts
         view.TasksOfService(service.Id).Where(task => task.DesiredState <= TaskState.Running).Any(new SpecDrift(view, service).HasDrifted);
 
     private static bool HasContainer(StoreView view, SwarmTask task) =>
-        task.Status.State is TaskState.Starting or TaskState.Running && !NodeHealth.IsLost(view.Nodes.Find(task.NodeId));
+        NodeHealth.HasContainer(task) && !NodeHealth.IsLost(view.Nodes.Find(task.NodeId));
 
     private static int WantedOf(StoreView view, Service service) =>
         service.Spec.Mode switch

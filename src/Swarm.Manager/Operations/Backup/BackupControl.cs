@@ -7,7 +7,14 @@ using Swarm.Store;
 namespace Swarm.Manager.Operations.Backup;
 
 /// <summary>What a backup contains, and what the user should know about its restore.</summary>
-public sealed record RestoreReport(int Services, int Networks, int Secrets, int Configs, IReadOnlyList<string> Warnings);
+public sealed record RestoreReport(
+    int Services,
+    int Networks,
+    int Secrets,
+    int Configs,
+    IReadOnlyList<string> Warnings,
+    IReadOnlyList<string> Awaited
+);
 
 /// <summary>
 /// Saves the records of a cluster, and creates them in another one (docs/decisions/0087-restore-into-a-new-cluster.md).
@@ -79,7 +86,8 @@ public sealed class BackupControl(IObjectStore store)
             backup.Networks.Count(network => !network.Ingress),
             backup.Secrets.Length,
             backup.Configs.Length,
-            [.. WarningsOf(view, backup), .. WarningsOfData(backup, withContent)]
+            [.. WarningsOf(view, backup), .. WarningsOfData(backup, withContent)],
+            [.. new RestoredData(backup).AwaitedByTasks().Select(data => data.Reference).Distinct()]
         );
         if (dryRun)
         {
@@ -241,7 +249,7 @@ public sealed class BackupControl(IObjectStore store)
             yield return $"tasks wait until the data of these volumes is found or restored: {string.Join(", ", volumes)}";
         }
 
-        foreach (var awaited in data.Awaited().Where(one => backup.Services.Any(one.IsMountedBy)))
+        foreach (var awaited in data.AwaitedByTasks())
         {
             yield return $"service {awaited.Service} waits for {awaited.Reference}, which is not in the backup. "
                 + $"If it is not found, {awaited.Remedy}";

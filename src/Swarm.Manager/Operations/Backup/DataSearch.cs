@@ -102,6 +102,9 @@ internal sealed class DataSearch(IObjectStore store, ClusterPaths paths, TimePro
             return data with { NodeId = "" };
         }
 
-        return isFound ? data with { NodeId = host.Id } : data with { NodeId = "", EmptyNodeId = host.Id };
+        var isOfAnother = new VolumeMap(view)
+            .Named(data.Name)
+            .Any(volume => volume.NodeId == host.Id && !volume.Users.Any(user => user.ServiceName == data.Service));
+        return isFound && !isOfAnother ? data with { NodeId = host.Id } : data with { NodeId = "", EmptyNodeId = host.Id };
     }
 }

@@ -44,6 +44,9 @@ internal sealed class RestoredData(StateBackup backup)
             .Services.SelectMany(service => BindMountsOf(service).Concat(LocalVolumesOf(service)))
             .Union(backup.Cluster!.AwaitedData.Select(data => data with { NodeId = "", EmptyNodeId = "" }));
 
+    /// <summary>Leaves out what only earlier revisions mount.</summary>
+    internal IEnumerable<AwaitedData> AwaitedByTasks() => Awaited().Where(data => backup.Services.Any(data.IsMountedBy));
+
     private static IEnumerable<SwarmTask> TasksOf(Service service) =>
         Enumerable.Range(1, (int)Math.Clamp(service.Spec.Replicas, 1, MaxSlots)).Select(slot => VolumeMap.Prototype(service, (ulong)slot));
 
