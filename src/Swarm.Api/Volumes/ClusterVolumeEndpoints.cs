@@ -116,7 +116,12 @@ public static class ClusterVolumeEndpoints
             }
         }
 
-        var how = new Replacement(VolumeArchiveEndpoints.DataIdOf(context), context.QueryString("joins"), context.QueryParsedBool("hold"));
+        var how = new Replacement(
+            VolumeArchiveEndpoints.DataIdOf(context),
+            context.QueryString("joins"),
+            context.QueryParsedBool("hold"),
+            context.QueryString("prefer")
+        );
         await WithBodyAsync(context, () =>
             BeginAsync(
                 context,

@@ -36,6 +36,9 @@ internal sealed class MountSurvey(ContainerEngine engine, DockerPaths docker, Pr
             { Place: MountPlace.Volume } => new SentFiles(engine.Volumes.DataPath(volume.Name)).IsWritten,
             { BoundPath: { } path } => Path.Exists(engine.BindSources.PathOf(path))
                 && HasContent(engine.BindSources.PathOf(path), needsFiles),
+
+            // A restore asks for files, and waits for nothing on a file server but the volume that leads there.
+            { Place: MountPlace.Server } => needsFiles,
             var device => device.Place == MountPlace.Device,
         };
 

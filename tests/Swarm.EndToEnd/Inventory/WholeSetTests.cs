@@ -90,8 +90,8 @@ public sealed class WholeSetTests : IAsyncLifetime
         await _lab.RefuseAsync("swarm restore old.backup; swarm restore b/ --all", "volume vol on node m1 was not its service's data");
         await _lab.RefuseAsync("swarm restore b/ --all --dry-run", "volume vol on node m1 was not its service's data");
         await _lab.RunAsync("swarm volume rm vol");
-        Assert.Contains("Skipped volume vol, of which node m1 had another copy", await _lab.RunAsync("swarm restore b/ --all"));
-        await _lab.ExpectAsync("swarm exec db cat /v/f", "latest");
+        await _lab.RunAsync("swarm restore b/ --all");
+        await _lab.ExpectAsync("swarm exec db cat /v/f; swarm run --rm -v vol:/v busybox cat /v/f", "latest\nold");
     }
 
     [Fact]
@@ -109,12 +109,25 @@ public sealed class WholeSetTests : IAsyncLifetime
         await _lab.RunAsync("swarm backup b/ --all");
 
         await _lab.UpAsync(managers: 1, workers: 1);
-
-        // This leaves only the node of the other service for the volume of db.
-        await _lab.RunAsync("swarm node update --availability pause w1");
-        await _lab.RefuseAsync("swarm restore b/ --all", "another service has its volume vol on node m1", "not restored: vol@m1");
-        await _lab.RunAsync("swarm node update --availability active w1; swarm volume move vol w1; swarm restore b/ --all");
+        await _lab.RunAsync("swarm restore b/ --all; swarm restore b/ --all");
         await _lab.ExpectAsync("swarm exec db cat /v/f; swarm exec each cat /v/f", "of db\nof each");
+    }
+
+    [Fact]
+    public async Task Volume_returns_to_the_host_whose_replicas_read_it()
+    {
+        await _lab.RunAsync(
+            $"""
+            {OnWorker} --name app --mount src=static,dst=/v busybox sleep 9000
+            {OnWorker} --name web --replicas 2 --mount src=static,dst=/v,ro busybox sleep 9000
+            swarm service update -q --constraint-rm node.hostname==w1 app
+            swarm exec app sh -c 'echo page >/v/f'; swarm backup b/ --all
+            """
+        );
+
+        await _lab.UpAsync(managers: 1, workers: 1);
+        await _lab.RunAsync("swarm restore b/ --all");
+        await _lab.ExpectAsync("swarm exec web.1 cat /v/f; swarm exec web.2 cat /v/f; swarm exec app cat /v/f", "page\npage\npage");
     }
 
     [Fact]

@@ -8,8 +8,8 @@ using Swarm.Images.Archives;
 namespace Swarm.Cli.OwnCommands.Backups;
 
 /// <summary>
-/// Restores the paths and volumes of a set that belong to nodes. Data that has survived is never replaced, and one failure does not hold
-/// up the other services.
+/// Restores the paths and volumes of a set that belong to nodes. They come before the state, so that no task finds them empty.
+/// Data that has survived is never replaced, and one failure does not hold up the other services.
 /// </summary>
 internal sealed class SetDataRestore(CliContext cli, EngineClient client, OpenBackups backups, SetPlaces places)
 {
@@ -19,9 +19,12 @@ internal sealed class SetDataRestore(CliContext cli, EngineClient client, OpenBa
     /// <summary>The members that are not restored and have not survived. The volume of a task among them must not be restored.</summary>
     public List<SetMember> Failed { get; } = [];
 
-    public async Task RestoreAsync(IEnumerable<SetMember> members, CancellationToken cancellation)
+    /// <summary>The places that were filled with other data than that of the task's volume of the same name.</summary>
+    public HashSet<(string Name, string Node)> Namesakes { get; } = [];
+
+    public async Task RestoreAsync(CancellationToken cancellation)
     {
-        var freezes = members.GroupBy(member => member.Freeze).Where(same => same.Any(member => member.VolumeId is null)).ToList();
+        var freezes = places.Needed.GroupBy(member => member.Freeze).Where(same => same.Any(member => member.VolumeId is null)).ToList();
         if (freezes.Count == 0)
         {
             return;
@@ -38,7 +41,15 @@ internal sealed class SetDataRestore(CliContext cli, EngineClient client, OpenBa
         {
             await TryAsync([member], async () =>
             {
-                await _nodes.FillAsync(member.Name, node, await backups.OpenMemberAsync(member.File, cancellation), cancellation);
+                var backup = await backups.OpenMemberAsync(member.File, cancellation);
+                if (places.IsNamesake(member))
+                {
+                    // With the identity of a diverged copy, the managers would take it for the task's surviving data.
+                    backup = backup with { Info = backup.Info with { DataId = null } };
+                    Namesakes.Add((member.Name, node));
+                }
+
+                await _nodes.FillAsync(member.Name, node, backup, cancellation);
                 _placed.Add((member, node));
             });
         }
@@ -51,8 +62,6 @@ internal sealed class SetDataRestore(CliContext cli, EngineClient client, OpenBa
         {
             await client.RecordRestoreAsync(member.Reference, node, cancellation);
         }
-
-        _placed.Clear();
     }
 
     /// <summary>Returns the members of one freeze that are to be filled.</summary>
@@ -67,9 +76,12 @@ internal sealed class SetDataRestore(CliContext cli, EngineClient client, OpenBa
             throw new CommandException($"no node is called {freeze[0].Node}: add a machine with that name, or choose a node with --node");
         }
 
-        if (freeze.Select(member => places.ClashOf(member, copies)).OfType<string>().FirstOrDefault() is { } clash)
+        foreach (var member in freeze.Where(member => member.File.Length > 0))
         {
-            throw new CommandException(clash);
+            if (places.ClashOf(member) is { } clash && await HasFilesAsync(member, cancellation))
+            {
+                throw new CommandException(clash);
+            }
         }
 
         List<SetMember> kept = [];

@@ -14,11 +14,8 @@ internal sealed class SetPlaces(
     string? spareNode
 )
 {
-    /// <summary>What comes before the state, with the tasks' volumes that are of the same moments.</summary>
-    public IEnumerable<SetMember> Early => members.Where(member => OmissionOf(member) is null && !IsNamesake(member));
-
-    /// <summary>What comes after the tasks' volumes of the same names, because the managers would take it for their data.</summary>
-    public IEnumerable<SetMember> Late => members.Where(member => OmissionOf(member) is null && IsNamesake(member));
+    /// <summary>The members that get a node, and the tasks' volumes, which may be of the same moments.</summary>
+    public IEnumerable<SetMember> Needed => members.Where(member => OmissionOf(member) is null);
 
     /// <summary>Sentences about the saved data that no task needs.</summary>
     public IEnumerable<string> Skipped =>
@@ -35,7 +32,7 @@ internal sealed class SetPlaces(
     /// <summary>Says why the set cannot be restored beside these copies, or returns <c>null</c>.</summary>
     public string? RefusalBeside(IReadOnlyList<ClusterVolume> copies)
     {
-        var stale = members.FirstOrDefault(member => IsNamesake(member) && !IsAwaited(member) && IsOnlySurvivor(member));
+        var stale = members.FirstOrDefault(member => IsNamesake(member) && IsOnlySurvivor(member));
         return stale is null
             ? null
             : $"volume {stale.Name} on node {stale.Node} was not its service's data when the set was made, but may be taken for it now. "
@@ -45,30 +42,20 @@ internal sealed class SetPlaces(
             copies.Where(copy => copy.Name == member.Name && copy.State == "local").ToList() is [var only] && only.Node == member.Node;
     }
 
-    /// <summary>Says which other data has the member's place, and would count as its surviving data, or returns <c>null</c>.</summary>
-    public string? ClashOf(SetMember member, IReadOnlyList<ClusterVolume> copies)
+    /// <summary>Says which other host's data gets the member's place, and would count as its own, or returns <c>null</c>.</summary>
+    public string? ClashOf(SetMember member)
     {
-        if (member.VolumeId is not null || NodeOf(member) is not { } node)
-        {
-            return null;
-        }
-
-        if (IsNamesake(member) && copies.Any(copy => copy.ID.Length > 0 && (copy.Name, copy.Node) == (member.Name, node)))
-        {
-            return $"another service has its volume {member.Name} on node {node}: move that with `swarm volume move`, and run this again";
-        }
-
-        var rivals = members.Where(other => other is { VolumeId: null } && other.Name == member.Name && OmissionOf(other) is null);
-        return node != member.Node && rivals.FirstOrDefault(other => other.Node != member.Node && NodeOf(other) == node) is { } rival
-            ? $"{member.Name} of {member.Node} and of {rival.Node} would share one place on node {node}: "
+        var node = NodeOf(member);
+        var rivals = Needed.Where(other => other.VolumeId is null && other.Name == member.Name && NodeOf(other) == node).ToList();
+        var first = rivals.Find(other => other.Node == node) ?? rivals.FirstOrDefault();
+        return rivals.Contains(member) && first!.Node != member.Node
+            ? $"{member.Name} of {member.Node} and of {first.Node} would share one place on node {node}: "
                 + $"choose another node with {CommandFor(member)} --node NODE"
             : null;
     }
 
-    private bool IsAwaited(SetMember member) => awaited.Contains(member.Reference);
-
     /// <summary>Returns whether it is a node's own volume with the name of a task's: a diverged copy, or that of another service.</summary>
-    private bool IsNamesake(SetMember member) =>
+    public bool IsNamesake(SetMember member) =>
         member.VolumeId is null && members.Any(other => other.VolumeId is not null && other.Name == member.Name);
 
     private Omission? OmissionOf(SetMember member) =>
@@ -76,9 +63,12 @@ internal sealed class SetPlaces(
         {
             { IsAnonymous: true } => new("which ended with its task", "--as NAME"),
             { IsUnwritten: true } => new("to which no task had written", "--as NAME"),
-            _ when IsAwaited(member) => null,
-            { HasDriverOptions: true } => new("which has driver options, and for whose data no task waits", "--node NODE"),
-            _ when IsNamesake(member) => new($"of which node {member.Node} had another copy than its service's", "--as NAME"),
+
+            // A file server keeps its data, but a task waits for a device that may have been lost with its node.
+            { HasDriverOptions: true } when !awaited.Contains(member.Reference) => new(
+                "which has driver options, and for whose data no task waits",
+                "--node NODE"
+            ),
             _ => null,
         };
 

@@ -28,11 +28,10 @@ internal sealed class StateRestore(CliContext cli, EngineClient? client, bool is
             cancellation
         );
 
-        // This data comes before the state, so that no task finds its place empty.
         var ofNodes = target is null ? null : new SetDataRestore(cli, target, backups, places!);
         if (ofNodes is not null)
         {
-            await ofNodes.RestoreAsync(places!.Early, cancellation);
+            await ofNodes.RestoreAsync(cancellation);
         }
 
         await SendAsync(bytes, withContent: set.Content is not null, members, cancellation);
@@ -47,9 +46,7 @@ internal sealed class StateRestore(CliContext cli, EngineClient? client, bool is
             await TagImagesAsync(target, lost == 0 ? set.Content?.Manifests ?? [] : [], cancellation);
             await ofNodes!.ReleaseAsync(cancellation);
             var whole = volumes.Where(volume => !ofNodes.Failed.Exists(member => member.VolumeId == volume.Key)).ToDictionary();
-            await new VolumeRestore(cli, target).RestoreMissingAsync(whole, backups, cancellation);
-            await ofNodes.RestoreAsync(places!.Late, cancellation);
-            await ofNodes.ReleaseAsync(cancellation);
+            await new VolumeRestore(cli, target).RestoreMissingAsync(whole, ofNodes.Namesakes, backups, cancellation);
         }
 
         if (ofNodes?.Failed is [_, ..] failed)

@@ -49,6 +49,7 @@ internal sealed class VolumeRestore(CliContext cli, EngineClient client)
             {
                 var options = new QueryString()
                     .Add("data", backup.Info.DataId)
+                    .Add("prefer", volume.NodeID.Length == 0 ? backup.Info.Node : null)
                     .Add("joins", changes.FirstOrDefault()?.ID)
                     .Add("hold", changes.Count < group.Count - 1);
                 changes.Add(await client.ReplaceVolumeAsync(volume.ID, node, backup.Content, options, cancellation));
@@ -63,7 +64,13 @@ internal sealed class VolumeRestore(CliContext cli, EngineClient client)
 
     /// <summary>Restores the volumes of a restored state of which no node has a copy. Data that has survived is never replaced.</summary>
     /// <param name="saved">See <see cref="BackupInfo.Volumes"/>.</param>
-    public async Task RestoreMissingAsync(Dictionary<string, string> saved, OpenBackups backups, CancellationToken cancellation)
+    /// <param name="namesakes">The copies that are known to be other data.</param>
+    public async Task RestoreMissingAsync(
+        Dictionary<string, string> saved,
+        HashSet<(string Name, string Node)> namesakes,
+        OpenBackups backups,
+        CancellationToken cancellation
+    )
     {
         var (all, silent) = await client.ClusterVolumesAsync(withSizes: true, cancellation);
         if (silent is [var reason, ..])
@@ -121,10 +128,14 @@ internal sealed class VolumeRestore(CliContext cli, EngineClient client)
             }
         }
 
-        bool IsLost(ClusterVolume volume) =>
-            volume.State == "missing"
-            && saved.GetValueOrDefault(volume.ID) is { Length: > 0 }
-            && !all.Any(other => other.Name == volume.Name && other.State is "candidate" or "aside");
+        bool IsLost(ClusterVolume volume)
+        {
+            var copies = all.Where(other => other.Name == volume.Name && other.State is "candidate" or "aside").ToList();
+            var isInDoubt = volume.State == "missing" || (volume.State == "unclear" && copies.Count > 0);
+            return isInDoubt
+                && saved.GetValueOrDefault(volume.ID) is { Length: > 0 }
+                && copies.TrueForAll(copy => copy.State == "candidate" && namesakes.Contains((copy.Name, copy.Node)));
+        }
     }
 
     /// <summary>Creates a volume on the engine's node, and fails if it would not take a backup.</summary>

@@ -102,9 +102,6 @@ internal sealed class DataSearch(IObjectStore store, ClusterPaths paths, TimePro
             return data with { NodeId = "" };
         }
 
-        var isOfAnother = new VolumeMap(view)
-            .Named(data.Name)
-            .Any(volume => volume.NodeId == host.Id && !volume.Users.Any(user => user.ServiceName == data.Service));
-        return isFound && !isOfAnother ? data with { NodeId = host.Id } : data with { NodeId = "", EmptyNodeId = host.Id };
+        return isFound ? data with { NodeId = host.Id } : data with { NodeId = "", EmptyNodeId = host.Id };
     }
 }

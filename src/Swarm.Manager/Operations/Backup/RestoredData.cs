@@ -107,15 +107,7 @@ internal sealed class RestoredData(StateBackup backup)
         return from source in shared.Union(SourcesOf(service, DataKind.Volume))
             from node in backup.Nodes.Where(node => !node.LocalVolumes.IsEmpty)
             from name in ServiceNeeds.NamesOn(new VolumeMap(StoreView.Empty), service, source, node)
-            where node.LocalVolumes.Any(volume => volume.Name == name) && !Volumes().Any(volume => StandsFor(volume, name, node))
+            where node.LocalVolumes.Any(volume => volume.Name == name) && !recorded.Contains(name)
             select Awaited(service, source, name, node);
-
-        // Another service may have had its own volume of that name on another node.
-        bool StandsFor(ServiceVolume volume, string name, Node node)
-        {
-            var isOfService = volume.Users.Any(user => user.ServiceName == service.Spec.Annotations.Name);
-            var mayBeOnNode = volume.NodeId.Length == 0 || volume.NodeId == node.Id;
-            return volume.Name == name && (isOfService || mayBeOnNode);
-        }
     }
 }

@@ -40,10 +40,10 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
     internal bool IsInReach(VolumeGroup group) => group.Volumes.All(volume => VolumeTexts.TroubleOf(map, volume) is null);
 
     /// <summary>
-    /// Returns the best node for a group: one that has a sound disk, has not failed as its target, has some of its data, no rival
-    /// copy, and its standby.
+    /// Returns the best node for a group: one that has a sound disk, has not failed as its target, is preferred, has some of its data,
+    /// no rival copy, and its standby.
     /// </summary>
-    internal Node? TargetOf(VolumeGroup group)
+    internal Node? TargetOf(VolumeGroup group, string? preferredHost = null)
     {
         var failed = group.Volumes.SelectMany(volume => volume.Failure?.TargetNodeIds ?? []).ToList();
         var best = Nodes
@@ -52,6 +52,7 @@ internal sealed class MovePlan(VolumeMap map, DateTimeOffset now)
                 (
                     Loops.NodeHealth.IsSick(node.Node),
                     failed.LastIndexOf(node.Id),
+                    node.Node.Description.Hostname != preferredHost,
                     -SizeOn(node.Id),
                     group.Volumes.Any(volume => Displaces(volume, node.Id)),
                     !HasStandby(node.Id)

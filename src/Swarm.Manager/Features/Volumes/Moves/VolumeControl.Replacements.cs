@@ -10,7 +10,8 @@ namespace Swarm.Manager.Features.Volumes.Moves;
 /// <param name="DataId">The identity of the data in a backup, or empty for new data.</param>
 /// <param name="Joins">A volume whose replacement is held, and switches together with this one. Otherwise empty.</param>
 /// <param name="IsHeld">Whether the switch waits for another replacement to join.</param>
-public sealed record Replacement(string DataId = "", string Joins = "", bool IsHeld = false);
+/// <param name="PreferredHost">Gets the data if it can, and no node is named. Other services there may share the volume.</param>
+public sealed record Replacement(string DataId = "", string Joins = "", bool IsHeld = false, string PreferredHost = "");
 
 /// <summary>The requests with which an operator chooses other data for a volume. The former data is always kept.</summary>
 public sealed partial class VolumeControl
@@ -194,7 +195,7 @@ public sealed partial class VolumeControl
         }
 
         var (group, wanted) = (VolumeGroup.Of(map, volume), joined?.TargetNodeId ?? node);
-        var target = wanted.Length > 0 ? NodeOf(map.View, wanted) : new MovePlan(map, map.View.Now).TargetOf(group);
+        var target = wanted.Length > 0 ? NodeOf(map.View, wanted) : new MovePlan(map, map.View.Now).TargetOf(group, how.PreferredHost);
         if (target is null)
         {
             throw Conflict($"no node can take the tasks of volume {volume.Name}: check their constraints, or name a node to learn why");
