@@ -37,6 +37,9 @@ internal sealed partial class RoleSwitch(
     private volatile ManagerRole? _manager;
     private volatile Dismissal? _refusal;
 
+    /// <summary>How often the manager role has been started.</summary>
+    private volatile int _runs;
+
     /// <summary>The running manager role, or <c>null</c> on a worker.</summary>
     internal ManagerRole? Manager => _manager;
 
@@ -53,7 +56,7 @@ internal sealed partial class RoleSwitch(
     private string Remedy => Divergence.RemedyFor(parts.Credentials.Identity.NodeId);
 
     /// <summary>Stops the manager role, and keeps its log.</summary>
-    internal void Refuse(string reason) => _refusals.Writer.TryWrite(new(reason, IsDivergence: false));
+    internal void Refuse(string reason) => _refusals.Writer.TryWrite(new(reason, IsDivergence: false, _runs));
 
     /// <summary>Requests the role of a new certificate.</summary>
     internal void Request(NodeRole role) => _roles.Writer.TryWrite(role);
@@ -78,13 +81,14 @@ internal sealed partial class RoleSwitch(
         }
 
         managers.SetReported(parts.Credentials.Identity.NodeId, address.Current);
+        var run = ++_runs;
         var manager = await ManagerRole.StartAsync(
             parts,
             channels,
             managers,
             address,
-            Refuse,
-            conflict => _refusals.Writer.TryWrite(new(conflict, IsDivergence: true)),
+            reason => _refusals.Writer.TryWrite(new(reason, IsDivergence: false, run)),
+            conflict => _refusals.Writer.TryWrite(new(conflict, IsDivergence: true, run)),
             bootstrap,
             cancellation
         );
@@ -143,7 +147,7 @@ internal sealed partial class RoleSwitch(
             await _change.WaitAsync(cancellation);
             try
             {
-                if (_manager is not null)
+                if (_manager is not null && refusal.Run == _runs)
                 {
                     LogOutdated(refusal.Reason);
                     SetRefusal(refusal);
@@ -248,5 +252,6 @@ internal sealed partial class RoleSwitch(
     [LoggerMessage(111, LogLevel.Information, "This node is now a {Role}")]
     private partial void LogRole(string role);
 
-    private sealed record Dismissal(string Reason, bool IsDivergence);
+    /// <param name="Run">The run of the role that was refused. The node may have been promoted again since, with a new log.</param>
+    private sealed record Dismissal(string Reason, bool IsDivergence, int Run = 0);
 }
