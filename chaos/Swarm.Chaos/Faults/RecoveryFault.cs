@@ -26,6 +26,12 @@ internal sealed class RecoveryFault : IFault
             return Injection.Skip("a manager is affected by a fault");
         }
 
+        // A fault that has failed to end may have left a manager without its vote, so that the lost half would have a quorum.
+        if ((await membership.NodesAsync(cancellation)).Count(node => node.ManagerStatus is not null) != managers.Count)
+        {
+            return Injection.Skip("a manager has no vote");
+        }
+
         var (lost, remaining) = (managers[..(managers.Count / 2)], managers[(managers.Count / 2)..]);
         var loss = await LoseAsync(context, lost, remaining, cancellation);
         var survivor = await ChooseSurvivorAsync(cluster, remaining, cancellation);
