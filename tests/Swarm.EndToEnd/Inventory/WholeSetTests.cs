@@ -139,6 +139,7 @@ public sealed class WholeSetTests : IAsyncLifetime
         await _lab.RunAsync("swarm backup b/ --all");
 
         await _lab.UpAsync(managers: 1, workers: 0);
+        await _lab.RefuseAsync("swarm restore b/ --all --dry-run", "no node would get own@w1");
         const string restore = "swarm restore b/ --all --node m1";
         await _lab.RefuseAsync($"{restore} || {restore}", "would share one place on node m1", "not restored: own@w1");
     }

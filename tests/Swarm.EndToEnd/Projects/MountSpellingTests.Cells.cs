@@ -112,11 +112,18 @@ public sealed partial class MountSpellingTests
         {
             string[] mounts = ["-v", "/srv:/srv", "-v", "/var/log:/var/log", "-v", "/mnt/server:/mnt/server"];
             await OkAsync(["-H", Lab.Paths(node).DockerHost, "run", "--rm", .. mounts, "busybox", "mkdir", "-p", .. paths]);
-            foreach (var cell in Cells.Where(cell => cell.Spelling.Earlier is not null))
-            {
-                string[] options = ["-o", "type=none", "-o", "o=bind", "-o", $"device={cell.Named(cell.Spelling.Earlier!)}"];
-                await OkAsync(["-H", Lab.Paths(node).DockerHost, "volume", "create", .. options, cell.Source]);
-            }
+            await CreateExternalVolumesAsync(node);
+        }
+    }
+
+    private async Task CreateExternalVolumesAsync(string node)
+    {
+        foreach (var cell in Cells.Where(cell => cell.Spelling.Earlier is not null))
+        {
+            var device = cell.Named(cell.Spelling.Earlier!);
+            string[] host = ["-H", Lab.Paths(node).DockerHost];
+            await OkAsync([.. host, "run", "--rm", "-v", "/srv:/srv", "busybox", "mkdir", "-p", device]);
+            await OkAsync([.. host, "volume", "create", "-o", "type=none", "-o", "o=bind", "-o", $"device={device}", cell.Source]);
         }
     }
 

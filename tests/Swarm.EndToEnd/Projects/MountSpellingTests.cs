@@ -9,6 +9,7 @@ namespace Swarm.EndToEnd.Projects;
 /// Crosses each spelling of a writable mount with each way to create a service, and with each event that gives the service another task.
 /// In each cell the first task's file is there, or the task waits, or the mount was declared disposable.
 /// </summary>
+[Collection(nameof(Alone))]
 public sealed partial class MountSpellingTests : ProjectLab
 {
     private readonly List<string> _faults = [];
@@ -103,6 +104,7 @@ public sealed partial class MountSpellingTests : ProjectLab
         foreach (var node in new[] { "m1", "w1" })
         {
             await OkAsync(["-H", Lab.Paths(node).DockerHost, "run", "--rm", "-v", "/srv:/srv", "busybox", "mkdir", .. caches]);
+            await CreateExternalVolumesAsync(node);
         }
 
         await OkAsync(["restore", "--all", .. set]);
@@ -158,10 +160,10 @@ public sealed partial class MountSpellingTests : ProjectLab
 
         return settled;
 
-        // A backup cannot bring back a volume that somebody has created with a device.
         bool Waits(TaskInspect task) =>
             task.Status is { State: "pending", Err: { } reason }
-            && Regex.IsMatch(reason, without is null ? @"swarm volume recover \w+_external@" : $"node {without}");
+            && without is not null
+            && reason.Contains($"node {without}", StringComparison.Ordinal);
 
         string Describe(Cell cell, TaskInspect? task) =>
             $"{cell.Service}: {nodes.GetValueOrDefault(task?.NodeID ?? "")} {task?.Status?.State} {task?.Status?.Err}";

@@ -25,6 +25,9 @@ internal sealed class SetPlaces(
         where omission is not null
         select $"Skipped volume {member.Name}, {omission.Reason}. If you need its backup: {CommandFor(member)} {omission.Flag}";
 
+    /// <summary>The data of nodes for which this cluster has no node.</summary>
+    public IEnumerable<SetMember> Homeless => Needed.Where(member => member.VolumeId is null && NodeOf(member) is null);
+
     public static string CommandFor(SetMember member) => $"swarm restore LOCATION --name {member.File}";
 
     public string? NodeOf(SetMember member) => hosts.Contains(member.Node) ? member.Node : spareNode;

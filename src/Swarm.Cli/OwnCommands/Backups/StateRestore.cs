@@ -40,6 +40,10 @@ internal sealed class StateRestore(CliContext cli, EngineClient? client, bool is
         if (target is null)
         {
             await VerifyAsync(set, backups, cancellation);
+            if (places?.Homeless.Select(member => member.Reference).ToList() is [_, ..] homeless)
+            {
+                throw new CommandException($"no node would get {string.Join(", ", homeless)}: add those hosts, or choose one with --node");
+            }
         }
         else
         {
