@@ -88,14 +88,18 @@ internal sealed class Laws(Operator admin, Shop shop)
         return alerts.Contains("FAILING") ? alerts : null;
     }
 
-    /// <summary>The disk is counted without images, which follow the tasks, and volumes, whose former copies stay for a week.</summary>
+    /// <summary>
+    /// The disk is counted without images, which follow the tasks, volumes, whose former copies stay for a week, and the cached context of
+    /// the last build.
+    /// </summary>
     private async Task<Usage> UsageOfAsync(string node)
     {
         var process = $"/proc/{await admin.Lab.DaemonIdAsync(node)}";
         var output = await admin.Lab.RunAsync(
             $"""
             within {node} 'grep ^Pss: {process}/smaps_rollup | grep -o "[0-9]*"; ls {process}/fd | wc -l
-                du -smx --exclude volumes --exclude layers --exclude blobs --exclude registry 2>/dev/null | cut -f 1'
+                du -smx --exclude volumes --exclude layers --exclude blobs --exclude registry --exclude build-contexts 2>/dev/null |
+                    cut -f 1'
             """
         );
         var figures = output.Split().Select(long.Parse).ToList();
