@@ -27,12 +27,15 @@ public sealed class FloatingConnections(FloatingAddresses addresses, DataPathPro
     /// <summary>The rounds of holding in which clients are prompted. A holder that was only slow has its address back by then.</summary>
     private static readonly int[] PromptRounds = [2, 3, 6, 15];
 
-    /// <summary>Listing the connections takes at most this part of the time, however many the kernel tracks.</summary>
-    private const int PausePerListing = 50;
+    /// <summary>
+    /// Each so many flows add an interval between listings, which then take a few percent of a core. The duration of a listing is no
+    /// measure, because a busy node would leave its few connections unnamed.
+    /// </summary>
+    private const int FlowsPerInterval = 10_000;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    /// <summary>A connection is named again after this time, and forgotten when two such notices were missed.</summary>
+    /// <summary>A connection is named again after at most this time, and forgotten when two such notices were missed.</summary>
     private static readonly TimeSpan Repetition = TimeSpan.FromSeconds(30),
         Memory = 3 * Repetition;
 
@@ -41,8 +44,9 @@ public sealed class FloatingConnections(FloatingAddresses addresses, DataPathPro
     /// <summary>The connections of other holders, with the timestamps of their last notices.</summary>
     private readonly Dictionary<Connection, long> _known = [];
 
-    /// <summary>This node's connections in the last listing, with the timestamps of their last notices.</summary>
-    private Dictionary<Connection, long?> _own = [];
+    /// <summary>This node's connections in the last listing, with the timestamps of their first listing and their last notice.</summary>
+    private Dictionary<Connection, (long Seen, long? Told)> _own = [];
+    private int _listedFlows;
 
     public async Task RunAsync(ConditionBoard conditions, CancellationToken cancellation)
     {
@@ -50,14 +54,11 @@ public sealed class FloatingConnections(FloatingAddresses addresses, DataPathPro
         try
         {
             Dictionary<IPAddress, int> roundsHeld = [];
-            var pause = Interval;
             while (true)
             {
-                await time.NextPollAsync(pause, cancellation);
-                var start = time.GetTimestamp();
+                await time.NextPollAsync(Interval * (1 + (_listedFlows / FlowsPerInterval)), cancellation);
                 roundsHeld = addresses.Held().ToDictionary(address => address, address => roundsHeld.GetValueOrDefault(address) + 1);
                 RunRound(roundsHeld, conditions);
-                pause = Interval * Math.Max(1, Math.Floor(time.GetElapsedTime(start) * PausePerListing / Interval));
             }
         }
         finally
@@ -85,21 +86,27 @@ public sealed class FloatingConnections(FloatingAddresses addresses, DataPathPro
     private void Share(List<IPAddress> held)
     {
         using var flows = held.Count > 0 ? new FlowSocket() : null;
+        _listedFlows = flows?.Count() ?? 0;
         var open = (flows?.List(flow => flow.IsOpen && held.Contains(flow.Called.Address)) ?? [])
             .Select(flow => new Connection(flow.Client, flow.Called))
             .ToHashSet();
-        var due = _own.Where(one => open.Contains(one.Key) && (one.Value is not { } told || time.GetElapsedTime(told) >= Repetition))
-            .OrderBy(one => one.Value)
+        var due = _own.Where(one => open.Contains(one.Key) && IsDue(one.Value.Seen, one.Value.Told))
+            .OrderBy(one => one.Value.Told)
             .Select(one => one.Key)
             .Take(MaxLinesPerRound)
             .ToList();
-        _own = open.ToDictionary(connection => connection, _own.GetValueOrDefault);
-        due.ForEach(connection => _own[connection] = time.GetTimestamp());
+        var now = time.GetTimestamp();
+        _own = open.ToDictionary(connection => connection, connection => _own.GetValueOrDefault(connection, (now, null)));
+        due.ForEach(connection => _own[connection] = (_own[connection].Seen, now));
         foreach (var lines in due.Select(connection => $"{connection.Client} {connection.Called}").Chunk(NoticeLines))
         {
             nodes.Notify(Encoding.ASCII.GetBytes(string.Join('\n', lines)));
         }
     }
+
+    /// <summary>A notice may be lost, so the pauses begin short, and double.</summary>
+    private bool IsDue(long seen, long? told) =>
+        told is not { } last || time.GetElapsedTime(last) >= new[] { time.GetElapsedTime(seen, last), Repetition }.Min();
 
     private void Prompt(List<IPAddress> taken)
     {

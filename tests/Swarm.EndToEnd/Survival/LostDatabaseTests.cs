@@ -62,9 +62,10 @@ public sealed class LostDatabaseTests
         await lab.RunAsync(
             $"""
             swarm service create -q --name broker --publish 1883:80 --constraint node.hostname=={holder} --stop-signal KILL \
-                --update-monitor 0s busybox nc -ll -p 80 -e sh -c 'sleep 4; echo subscribed; cat'
+                --update-monitor 0s busybox nc -ll -p 80 -e sh -c 'sleep 6; echo subscribed; cat'
             """
         );
+        await lab.ExpectAsync($"nsenter --net={lab.Outside.Namespace} bash -c ': </dev/tcp/{address}/1883' && echo listens", "listens");
         var subscriber = lab.TryAsync(
             $"nsenter --net={lab.Outside.Namespace} timeout 100 bash -c 'cat </dev/tcp/{address}/1883 >messages'"
         );
