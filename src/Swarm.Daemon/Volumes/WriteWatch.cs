@@ -10,7 +10,7 @@ internal sealed class WriteWatch(VolumeStore volumes, TimeProvider time)
     /// <summary>A large directory of code is read in at most this part of the time.</summary>
     private const int PausePerLook = 100;
 
-    private Dictionary<UsedVolume, (bool IsWritten, long At, TimeSpan Pause)> _seen = [];
+    private Dictionary<UsedVolume, Sight> _seen = [];
 
     /// <summary>The report for the leader. It keeps its instance while nothing changes.</summary>
     internal ImmutableArray<VolumeWrite> Current { get; private set; } = [];
@@ -43,7 +43,7 @@ internal sealed class WriteWatch(VolumeStore volumes, TimeProvider time)
         }
     }
 
-    private (bool IsWritten, long At, TimeSpan Pause) Look(UsedVolume volume)
+    private Sight Look(UsedVolume volume)
     {
         if (_seen.TryGetValue(volume, out var last) && (last.IsWritten || time.GetElapsedTime(last.At) < last.Pause))
         {
@@ -51,6 +51,12 @@ internal sealed class WriteWatch(VolumeStore volumes, TimeProvider time)
         }
 
         var started = time.GetTimestamp();
-        return (IsWritten(volumes.DataPath(volume.Name)), started, time.GetElapsedTime(started) * PausePerLook);
+        var isWritten = IsWritten(volumes.DataPath(volume.Name));
+        var duration = time.GetElapsedTime(started);
+
+        // One slow look may be a stall of the daemon, and must not hide a write for a hundred times as long.
+        return new(isWritten, started, duration, new[] { duration, last.Duration }.Min() * PausePerLook);
     }
+
+    private readonly record struct Sight(bool IsWritten, long At, TimeSpan Duration, TimeSpan Pause);
 }
