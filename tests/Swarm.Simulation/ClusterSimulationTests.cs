@@ -85,7 +85,8 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     /// 57: an update waited without a deadline for a paused node that it excluded. 412: each restart of a crashing task changed the order
     /// of its successor. 662: the successor of a silent task crashed, and its restart policy allows no other. 975: an update without
     /// a node had no deadline once all tasks had ended. 2624: a task lost its secret before it could follow a completed update. 3306: a
-    /// rebalance that had completed stopped tasks. 91: an update revived a slot under another number.
+    /// rebalance that had completed stopped tasks. 91: an update revived a slot under another number. 10244: a rollback stops a task
+    /// whose slot keeps another, which takes no slot down.
     /// </summary>
     [Theory]
     [InlineData(57)]
@@ -95,6 +96,7 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     [InlineData(975)]
     [InlineData(2624)]
     [InlineData(3306)]
+    [InlineData(10244)]
     public void Previously_failing_seeds_with_mishaps_succeed(int seed) => Simulate(seed, Scenario.Mishaps);
 
     /// <summary>
@@ -152,6 +154,10 @@ public sealed class ClusterSimulationTests(ITestOutputHelper output)
     /// <summary>Tasks that arrived with their order to stop were rejected for lack of secrets, so a rebalance avoided their node.</summary>
     [Fact]
     public void A_previously_failing_seed_with_stacks_succeeds() => Simulate(45, Scenario.Stacks);
+
+    /// <summary>A rebalance is refused, because it cannot make room for a waiting task.</summary>
+    [Fact]
+    public void A_previously_failing_seed_with_scarce_memory_succeeds() => Simulate(10477, Scenario.Crowded);
 
     [Fact]
     public void A_seed_replays_exactly() => Assert.Equal(Simulate(7), Simulate(7));

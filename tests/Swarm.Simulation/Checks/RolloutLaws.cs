@@ -77,7 +77,7 @@ internal sealed class RolloutLaws(SimulatedCluster world)
         old is { DesiredState: <= TaskState.Running, Status.State: TaskState.Running, JobIteration: null, IsRelocating: false, Slot: > 0 }
         && now?.DesiredState == TaskState.Shutdown
         && IsOnAvailableNode(view, now)
-        && !view.TasksOfService(now.ServiceId).Any(next => next.PredecessorId == now.Id && next.Status.State == TaskState.Running)
+        && !view.TasksOfService(now.ServiceId).Any(other => other.Slot == now.Slot && Runs(other))
         && !view.Volumes.Any(volume => volume.Move is { IsStopping: true } && now.ExclusiveVolumes.Contains(volume.Name))
         && view.Services.Find(now.ServiceId) is { UpdateStatus.State: UpdateState.Updating or UpdateState.RollbackStarted } service
         && ConfigOf(service) is { Order: UpdateOrder.StopFirst, Parallelism: > 0 }
@@ -90,7 +90,7 @@ internal sealed class RolloutLaws(SimulatedCluster world)
     private bool IsDown(StoreView view, Service service, List<SwarmTask> slot)
     {
         var now = world.Store.View.Now;
-        return !slot.Exists(task => task is { DesiredState: <= TaskState.Running, Status.State: TaskState.Running })
+        return !slot.Exists(Runs)
             && !slot.Exists(task =>
                 task.Status.State is TaskState.Failed or TaskState.Rejected or TaskState.Complete or TaskState.Orphaned
                 && (
@@ -105,6 +105,8 @@ internal sealed class RolloutLaws(SimulatedCluster world)
             && slot.TrueForAll(task => task.Status.State.IsTerminal() || IsOnAvailableNode(view, task))
             && (slot.Count > 1 || slot[0].Meta.CreatedAt + Unseen <= now);
     }
+
+    private static bool Runs(SwarmTask task) => task is { DesiredState: <= TaskState.Running, Status.State: TaskState.Running };
 
     private static bool HasJustLackedRoom(SwarmTask task, DateTimeOffset now) =>
         task is { IsPending: true, Status.Error.Length: > 0 } or { SlotHadNode: false, Status.Obstacle: TaskObstacle.Allocation }

@@ -1,4 +1,5 @@
 using Swarm.Manager.Control;
+using Swarm.Manager.Control.Requests;
 using Swarm.Manager.Migrations;
 using Swarm.Manager.Orchestration.Rollout;
 using Swarm.Model;
@@ -220,8 +221,16 @@ public sealed class Workload(SimulatedCluster world, Scenario scenario)
         Do($"rebalance {service.Spec.Annotations.Name}", () =>
         {
             var control = new ServiceControl(world.Store, new IdSource(world.Random), world.Time);
-            var moves = control.RebalanceAsync(service.Id, world.Random.Next(1, 5), withVolumes: false, CancellationToken.None).Result;
-            _log.Add($"  {moves.Count} tasks to move");
+            var rebalancing = control.RebalanceAsync(service.Id, world.Random.Next(1, 5), withVolumes: false, CancellationToken.None);
+            try
+            {
+                _log.Add($"  {rebalancing.GetAwaiter().GetResult().Count} tasks to move");
+            }
+            catch (ControlException refusal) when (refusal.Message.Contains("waits for room on node", StringComparison.Ordinal))
+            {
+                _log.Add($"  refused: {refusal.Message}");
+            }
+
             world.OnCommit();
         });
     }
