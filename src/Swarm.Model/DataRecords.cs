@@ -81,15 +81,26 @@ public sealed record AwaitedData : VersionedRecord
     [Key(6)]
     public string EmptyNodeId { get; init; } = "";
 
+    /// <summary>Whether it is a path that tasks share on a file server, so that one node's answer holds for all.</summary>
+    [Key(7)]
+    public bool IsShared { get; init; }
+
     [IgnoreMember]
     public bool IsPath => Name.StartsWith('/');
 
     [IgnoreMember]
-    public string Reference => Hostname.Length > 0 ? $"{Name}@{Hostname}" : Name;
+    public string Reference => Hostname.Length > 0 && !IsShared ? $"{Name}@{Hostname}" : Name;
 
     [IgnoreMember]
     public string Remedy =>
         $"put its files on a node and run `swarm volume recover {Reference} --existing --node NODE`, or start without them with --empty";
+
+    /// <summary>Leaves out the shared data that one node has found, because it binds no task to that node.</summary>
+    public static ImmutableArray<AwaitedData> Remaining(IReadOnlyList<AwaitedData> all) =>
+        [.. all.Where(data => !all.Any(other => other.NodeId.Length > 0 && other.IsSharedWith(data)))];
+
+    /// <summary>Returns whether both stand for the same files on a file server.</summary>
+    public bool IsSharedWith(AwaitedData other) => IsShared && other.IsShared && Name == other.Name;
 
     public bool IsFor(SwarmTask task) =>
         task.ServiceName == Service && (Slot == 0 || Slot == task.Slot) && task.Spec.Container.Mounts.Any(HasSource);

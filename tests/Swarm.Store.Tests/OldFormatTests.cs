@@ -166,6 +166,10 @@ public sealed class OldFormatTests
         AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("leases.snapshot"))), GoldenLeases.All);
 
     [Fact]
+    public void Record_of_the_first_awaited_share_can_be_loaded() =>
+        AssertGolden(StoreSnapshot.Read(new MemoryStream(Golden("shares.snapshot"))), GoldenShares.All);
+
+    [Fact]
     public void A_truncated_snapshot_is_rejected()
     {
         var bytes = Golden("first.snapshot");

@@ -26,6 +26,8 @@ internal static class DataConditions
     private static IEnumerable<Condition> OfRestore(StoreView view) =>
         from data in view.Cluster?.AwaitedData ?? []
         where data.NodeId.Length == 0 && data.IsMountedBy(view.Services.FindByName(data.Service))
+        group data by (data.Service, data.Reference) into same
+        let data = same.First()
         select Condition.Failure(
             Topic,
             data.Reference,

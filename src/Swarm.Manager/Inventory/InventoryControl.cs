@@ -56,14 +56,12 @@ public sealed class InventoryControl(IObjectStore store)
         UpdateAsync(
             view =>
             {
-                var (all, nodeId) = (view.Cluster!.AwaitedData, VolumeControl.NodeOf(view, node).Id);
-                var meant = all.Where(data => data.Reference == reference).ToList();
-                return meant.Count == 0
-                    ? null
-                    : view.Cluster with
-                    {
-                        AwaitedData = [.. all.Except(meant), .. meant.Select(data => data with { NodeId = nodeId })],
-                    };
+                var host = VolumeControl.NodeOf(view, node);
+                var meant = view.Cluster!.AwaitedData.Where(data => data.Reference == reference || IsShare(data)).ToList();
+                return meant.Count == 0 ? null : WithFound(view.Cluster, meant, host);
+
+                // A set has a share once, under the name of any host that had mounted it.
+                bool IsShare(AwaitedData data) => data.IsShared && reference.StartsWith($"{data.Name}@", StringComparison.Ordinal);
             },
             cancellation
         );
@@ -101,18 +99,17 @@ public sealed class InventoryControl(IObjectStore store)
             throw new ControlException(409, $"node {node} {obstacle}: put the files there first, or start without them with --empty");
         }
 
-        await UpdateAsync(
-            view =>
-            {
-                var found = Meant(view, reference);
-                return view.Cluster! with
-                {
-                    AwaitedData = [.. view.Cluster.AwaitedData.Except(found), .. found.Select(data => data with { NodeId = host.Id })],
-                };
-            },
-            cancellation
-        );
+        await UpdateAsync(view => WithFound(view.Cluster!, Meant(view, reference), host), cancellation);
     }
+
+    private static Cluster WithFound(Cluster cluster, List<AwaitedData> found, Node host) =>
+        cluster with
+        {
+            AwaitedData = AwaitedData.Remaining([
+                .. cluster.AwaitedData.Except(found),
+                .. found.Select(data => data with { NodeId = host.Id }),
+            ]),
+        };
 
     /// <summary>The operator will copy files to the node, and the leader's own search must not take the first ones for all.</summary>
     private static Cluster? WithEmptyNode(StoreView view, string reference, Node host)

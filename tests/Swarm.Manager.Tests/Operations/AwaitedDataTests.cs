@@ -47,6 +47,37 @@ public sealed class AwaitedDataTests
     }
 
     [Theory]
+    [InlineData("restored")]
+    [InlineData("located")]
+    [InlineData("given up")]
+    public async Task Answer_for_one_host_of_a_share_holds_for_all(string answer)
+    {
+        var store = new MemoryStore(TimeProvider.System);
+        AwaitedData[] awaited = [Share("/mnt/a", "w1"), Share("/mnt/a", "w2"), Share("/mnt/b", "w1")];
+        store.Commit(new StoreTransaction().Create(new Cluster { Id = "c", AwaitedData = [.. awaited] }).Create(NodeOf("w3")));
+        var control = new InventoryControl(store);
+
+        await (
+            answer switch
+            {
+                "restored" => control.RecordRestoreAsync("/mnt/a@w4", "w3", default),
+                "located" => control.LocateAsync("/mnt/a", "w3", (_, _) => Task.FromResult<bool?>(true), default),
+                _ => control.GiveUpAsync("/mnt/a", default),
+            }
+        );
+
+        Assert.Equal("/mnt/b", Assert.Single(store.View.Cluster!.AwaitedData).Reference);
+
+        static AwaitedData Share(string path, string host) =>
+            new()
+            {
+                Name = path,
+                Hostname = host,
+                IsShared = true,
+            };
+    }
+
+    [Theory]
     [InlineData("w1", false, "w1")]
     [InlineData("w1", null, "")]
     [InlineData("w2", false, "")]
@@ -68,12 +99,12 @@ public sealed class AwaitedDataTests
 
         Assert.Contains("put the files there first", (await Assert.ThrowsAsync<ControlException>(() => locating)).Message);
         Assert.Equal(skipped, Assert.Single(store.View.Cluster!.AwaitedData).EmptyNodeId);
-
-        static Node NodeOf(string name) =>
-            new()
-            {
-                Id = name,
-                Description = new() { Hostname = name },
-            };
     }
+
+    private static Node NodeOf(string name) =>
+        new()
+        {
+            Id = name,
+            Description = new() { Hostname = name },
+        };
 }

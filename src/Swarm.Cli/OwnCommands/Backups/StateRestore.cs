@@ -167,7 +167,10 @@ internal sealed class StateRestore(CliContext cli, EngineClient? client, bool is
         );
 
         // The manager sees only the state, so it takes all data of nodes for missing.
-        var waits = members.Where(member => member.File.Length > 0).Select(member => $" waits for {member.Reference}, ").ToList();
+        var waits = members
+            .Where(member => member.File.Length > 0)
+            .SelectMany(member => new[] { $" waits for {member.Reference}, ", $" waits for {member.Name}, " })
+            .ToList();
         await WarnAsync(result.Warnings.Where(warning => !waits.Exists(wait => warning.Contains(wait, StringComparison.Ordinal))));
     }
 

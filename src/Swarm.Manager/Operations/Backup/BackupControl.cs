@@ -249,7 +249,7 @@ public sealed class BackupControl(IObjectStore store)
             yield return $"tasks wait until the data of these volumes is found or restored: {string.Join(", ", volumes)}";
         }
 
-        foreach (var awaited in data.AwaitedByTasks())
+        foreach (var awaited in data.AwaitedByTasks().DistinctBy(one => (one.Service, one.Reference)))
         {
             yield return $"service {awaited.Service} waits for {awaited.Reference}, which is not in the backup. "
                 + $"If it is not found, {awaited.Remedy}";

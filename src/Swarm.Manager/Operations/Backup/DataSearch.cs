@@ -77,7 +77,8 @@ internal sealed class DataSearch(IObjectStore store, ClusterPaths paths, TimePro
 
         if (!next.SequenceEqual(cluster.AwaitedData))
         {
-            await store.TryCommitAsync(new StoreTransaction().Update(cluster with { AwaitedData = [.. next] }), time, cancellation);
+            var changed = cluster with { AwaitedData = AwaitedData.Remaining(next) };
+            await store.TryCommitAsync(new StoreTransaction().Update(changed), time, cancellation);
         }
     }
 
@@ -91,7 +92,8 @@ internal sealed class DataSearch(IObjectStore store, ClusterPaths paths, TimePro
     /// <summary>A new machine may have the old host name, so the name alone proves nothing.</summary>
     private async Task<AwaitedData> AskAsync(StoreView view, AwaitedData data, CancellationToken cancellation)
     {
-        if (view.Nodes.Find(data.NodeId) is not null)
+        var mayBeHalfCopied = view.Cluster!.AwaitedData.Any(other => other.IsSharedWith(data) && other.EmptyNodeId.Length > 0);
+        if (view.Nodes.Find(data.NodeId) is not null || mayBeHalfCopied)
         {
             return data;
         }

@@ -81,15 +81,19 @@ internal sealed class RestoredData(StateBackup backup)
             .Where(need => need.Kind is not (DataKind.Image or DataKind.Files))
             .Select(need => need.Source)
             .Distinct()
-        let isOwned = MountClass
-            .AllOf(service.Spec)
-            .Any(mount => mount is { Place: MountPlace.Path or MountPlace.Volume, IsOwned: true } && mount.Source == source)
+        let mounts = MountClass.AllOf(service.Spec).Where(mount => mount.Source == source).ToList()
+        let isOwned = mounts.Exists(mount => mount is { Place: MountPlace.Path or MountPlace.Volume, IsOwned: true })
+        let isSharedPath = !isOwned
+            && mounts.Exists(mount => mount.Place == MountPlace.Path)
+            && !NameScope.Of(VolumeMap.Prototype(service, 1), source).IsPerNode
         from node in backup.Nodes
-        from bind in node.BindData.Union(node.SharedBinds).Union(isOwned ? node.ServerData : []).Select(BindHome.Parse)
+        from entry in node.BindData.Union(node.SharedBinds).Union(isOwned || isSharedPath ? node.ServerData : [])
+        let bind = BindHome.Parse(entry)
         where bind.Service == service.Spec.Annotations.Name && bind.Source == source
         select Awaited(service, source, ServiceNeeds.Expand(service, source, bind.Slot, node), node) with
         {
             Slot = bind.Slot,
+            IsShared = isSharedPath && node.ServerData.Contains(entry),
         };
 
     /// <summary>The backup has no record for a volume that only an earlier revision has to itself.</summary>
