@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Swarm.Manager.Inventory;
 using Swarm.Manager.Operations.Exec;
 using Swarm.Manager.Registry;
@@ -26,9 +27,49 @@ internal sealed class ImageSearch(IObjectStore store, INodeWorkClient client, Ti
     /// <summary>Time for the nodes to respond.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
+    private const int MaxRemembered = 1000;
+
+    /// <summary>What all managers have last said of tags without a record.</summary>
+    private readonly ConcurrentDictionary<string, NodeImage[]> _remembered = [];
+
     /// <summary>Workers are not asked for tags, because a compromised one could replace any image.</summary>
     internal Task<NodeImage[]> AskManagersAsync(string tag, CancellationToken cancellation) =>
         AskAsync(node => node.Role == NodeRole.Manager, tag, cancellation);
+
+    /// <summary>
+    /// Like <see cref="AskManagersAsync"/>, for a tag without a record, as most are. Any tagging would have made one, so the others need
+    /// no second question while they have no image that this manager lacks, and their nodes' records stay the same.
+    /// </summary>
+    internal async Task<NodeImage[]> AskAboutUnrecordedAsync(string tag, CancellationToken cancellation)
+    {
+        var view = store.View;
+        if (own is not null && TagRecords.AreKept(view) && _remembered.TryGetValue(tag, out var known))
+        {
+            var managers = view.Nodes.Where(node => node.Role == NodeRole.Manager).ToList();
+            var areSame = known.Select(one => StampOf(one.Node)).SequenceEqual(managers.Select(StampOf));
+            var here = managers.Where(node => node.Id == nodeId).Select(node => new NodeImage(node, own.Find(tag))).ToArray();
+            var hasAll = known.Where(one => one.HasOwnTag).All(one => here.Any(self => self.HasOwnTag && self.Digest == one.Digest));
+            if (areSame && hasAll)
+            {
+                return here;
+            }
+        }
+
+        var answers = await AskManagersAsync(tag, cancellation);
+        if (_remembered.Count >= MaxRemembered)
+        {
+            _remembered.Clear();
+        }
+
+        if (answers.All(one => one.Image is not null))
+        {
+            _remembered[tag] = answers;
+        }
+
+        return answers;
+
+        static (string Id, long Version) StampOf(Node node) => (node.Id, node.Meta.Version);
+    }
 
     /// <summary>Returns whether a task could get an image with a digest now: from the managers' copy, or from a node.</summary>
     internal async Task<bool> IsAvailableAsync(string image, CancellationToken cancellation)

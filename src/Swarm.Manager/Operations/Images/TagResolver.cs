@@ -49,7 +49,7 @@ internal sealed class TagResolver(IObjectStore store, ImageSearch search)
 
         if (!TagRecords.AreKept(view) || TagRecords.Find(view, name) is not { } record)
         {
-            return Newest(await search.AskManagersAsync(tag, cancellation));
+            return Newest(await search.AskAboutUnrecordedAsync(tag, cancellation));
         }
 
         var (owner, again) = (HostOf(view, record.NodeId), $"build it again, or run `swarm tag {name} {name}`");

@@ -215,6 +215,42 @@ public sealed class ClusterTagTests
         Assert.Equal($"app:latest@{One}", found.Reference);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Other_managers_are_asked_once_for_a_tag_without_a_record(bool isOnAll)
+    {
+        foreach (var manager in isOnAll ? new[] { _m1, _m2, _m3 } : [])
+        {
+            manager.BuildWithoutRecord(One);
+        }
+
+        var expected = isOnAll ? $"app:latest@{One}" : "app";
+        Assert.Equal(expected, await _m1.PinAsync());
+        Assert.Equal(expected, await _m1.PinAsync());
+        Assert.Equal((1, 1), (_m2.Own.Searches, _m3.Own.Searches));
+
+        await _m2.BuildAsync(Two);
+        Assert.Equal($"app:latest@{Two}", await _m1.PinAsync());
+    }
+
+    [Fact]
+    public async Task Tag_without_a_record_follows_a_promotion_a_silence_and_a_removal()
+    {
+        await SetRoleAsync("m2", NodeRole.Worker);
+        _m2.BuildWithoutRecord(One);
+        Assert.Equal("app", await _m1.PinAsync());
+
+        await SetRoleAsync("m2", NodeRole.Manager);
+        _down.Add("m2");
+        Assert.Equal("app", await _m1.PinAsync());
+        _down.Clear();
+        Assert.Equal($"app:latest@{One}", await _m1.PinAsync());
+
+        _m2.Own.PruneAll();
+        Assert.Equal("app", await _m1.PinAsync());
+    }
+
     [Fact]
     public async Task Unchanged_tags_are_compared_in_memory()
     {
@@ -297,10 +333,12 @@ public sealed class ClusterTagTests
         return await catalog.PutManifestAsync(manifest, tag: null, cancellation);
     }
 
-    private async Task DemoteAsync(string id)
+    private Task DemoteAsync(string id) => SetRoleAsync(id, NodeRole.Worker);
+
+    private async Task SetRoleAsync(string id, NodeRole role)
     {
-        var worker = _store.View.Nodes.Find(id)! with { Role = NodeRole.Worker };
-        Assert.True((await _store.CommitAsync(new StoreTransaction().Update(worker), None)).IsCommitted);
+        var node = _store.View.Nodes.Find(id)! with { Role = role };
+        Assert.True((await _store.CommitAsync(new StoreTransaction().Update(node), None)).IsCommitted);
     }
 
     private Manager Add(string id)
@@ -324,6 +362,12 @@ public sealed class ClusterTagTests
         {
             Own.Build(digest);
             Assert.Null(await Recorder.RecordAsync(None));
+        }
+
+        internal void BuildWithoutRecord(string digest)
+        {
+            Own.Build(digest);
+            Own.MarkRecorded("app:latest", Own.Version);
         }
 
         internal async Task<string> PinAsync(string tag = "app") =>
