@@ -144,9 +144,11 @@ internal sealed class ProxyBenchmark(LabApi lab, Contender contender, string fol
     /// <summary>wrk takes the server name from its URL, so it gets a hosts file of its own.</summary>
     private async Task<double> RateAsync(string url, string header = NoHeader, bool isFlooded = false)
     {
+        // The flood's 256 handshakes take seconds on a slow machine, and are not part of the guessing.
         var flood = $"""
             {PeerProcess.In(lab, "m1")} unshare --mount sh -ec 'mount --bind flood-hosts /etc/hosts
-                wrk -t1 -c256 -d5s -s flood.lua https://private.test/' >flood.txt &
+                wrk -t1 -c256 -d10s -s flood.lua https://private.test/' >flood.txt &
+            sleep 5
             """;
         await Bench.ShellAsync(
             lab,
